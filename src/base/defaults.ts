@@ -37,7 +37,7 @@ export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
-/** The size of one file of the log. */
+/** The size of one file of the WAL. */
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
 export const DEFAULT_EMBEDDED_MEMORY_MIB = 256;
 

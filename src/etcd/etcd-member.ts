@@ -26,7 +26,7 @@ export interface EtcdHost {
   readonly service: StoreService;
   /** The revision that this member has applied. */
   revision(): number;
-  /** Whether this member has yet to restore its snapshot or replay its log. */
+  /** Whether this member has yet to restore its snapshot or replay its WAL. */
   replaying(): boolean;
   /** The oldest revision that this member can read. */
   compactRevision(): number;
@@ -162,7 +162,7 @@ export class EtcdMember {
     this.hasCaughtUp = true;
   }
 
-  /** Resolves once this member has replayed its log. Fails the same way as a local read. */
+  /** Resolves once this member has replayed its WAL. Fails the same way as a local read. */
   async replayed(): Promise<void> {
     await this.host.service.awaitReplay();
     return catchUp(this.host.service, "local");

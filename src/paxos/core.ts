@@ -39,7 +39,7 @@ import { Outbox } from "./outbox.ts";
 import { Pacemaker } from "./pacemaker.ts";
 import { Proposals } from "./proposals.ts";
 import { Proposer } from "./proposer.ts";
-import type { AppliedPrefix, LogRecord, RecoveredState } from "./records.ts";
+import type { AppliedPrefix, WalRecord, RecoveredState } from "./records.ts";
 import { type LogEntry, ReplicaLog } from "./replica-log.ts";
 
 export interface CoreOptions {
@@ -520,10 +520,10 @@ export class PaxosCore {
   }
 
   /**
-   * Records that repeat every entry above `slot`, for the repair of a damaged log. Null while some of these entries are
+   * Records that repeat every entry above `slot`, for the repair of a damaged WAL. Null while some of these entries are
    * only on disk, or have not been handed to the disk yet.
    */
-  recordsAbove(slot: Slot): LogRecord[] | null {
+  recordsAbove(slot: Slot): WalRecord[] | null {
     return this.#outbox.hasRecords ? null : this.#context.log.recordsAbove(slot);
   }
 

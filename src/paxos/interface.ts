@@ -4,7 +4,7 @@ import type { Configuration } from "./configuration.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeRefusal, ConfigurationChange } from "./configuration-change.ts";
 import type { CatchUp, Message, OutgoingMessage, Prepare, ValueBytes } from "./messages.ts";
-import type { LogRecord, SnapshotHandle } from "./records.ts";
+import type { WalRecord, SnapshotHandle } from "./records.ts";
 
 /** Everything that the core can learn about the world. Nothing else changes its state (rule 27, pure core). */
 export type Input =
@@ -240,7 +240,7 @@ export type PaxosEvent =
  */
 export interface Effects {
   /** Records to append, in this order. The first one has number `firstRecord`. */
-  readonly records: readonly LogRecord[];
+  readonly records: readonly WalRecord[];
   readonly firstRecord: number;
   readonly messages: readonly OutgoingMessage[];
   /** Entries to apply, in this order. */

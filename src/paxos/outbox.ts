@@ -9,12 +9,12 @@ import type {
   ReadOutcome,
 } from "./interface.ts";
 import type { Message, OutgoingMessage } from "./messages.ts";
-import type { LogRecord } from "./records.ts";
+import type { WalRecord } from "./records.ts";
 
 /** Collects the effects of the core until its caller takes them, and numbers the records. */
 export class Outbox {
   #lastRecord = 0;
-  #records: LogRecord[] = [];
+  #records: WalRecord[] = [];
   #messages: OutgoingMessage[] = [];
   #chosen: ChosenEntry[] = [];
   #failedProposals: { proposalId: number; failure: ProposalFailure }[] = [];
@@ -35,7 +35,7 @@ export class Outbox {
   }
 
   /** Adds a record and returns its number. */
-  record(record: LogRecord): number {
+  record(record: WalRecord): number {
     this.#records.push(record);
     this.#lastRecord += 1;
     return this.#lastRecord;

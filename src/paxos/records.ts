@@ -8,7 +8,7 @@ import type { Epoch } from "./epochs.ts";
  * The facts that an acceptor must not forget. The core numbers its records 1, 2, 3, … from the start of the process,
  * and the storage makes them durable in that order.
  */
-export type LogRecord =
+export type WalRecord =
   /** The promise was raised to `ballot`. */
   | { readonly type: "promised"; readonly ballot: Ballot }
   /**

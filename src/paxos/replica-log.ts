@@ -2,7 +2,7 @@ import { assert } from "../base/codec/assert.ts";
 import { type Ballot, ballotsEqual, ZERO_BALLOT } from "./ballot.ts";
 import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";
-import type { LogRecord, RecoveredState } from "./records.ts";
+import type { WalRecord, RecoveredState } from "./records.ts";
 
 /** The most chosen entries in memory. A limit in bytes is not enough: a small entry takes many times its size. */
 const MAX_CHOSEN_ENTRIES = 4_096;
@@ -28,7 +28,7 @@ export interface Retained {
  * The log of one member, in memory. It can have gaps, because a member may accept a slot before it has received the
  * ones below.
  *
- * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the log on disk
+ * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the WAL
  * (`evict`).
  */
 export class ReplicaLog {
@@ -155,7 +155,7 @@ export class ReplicaLog {
   }
 
   /** The entries above `above` as records. Null if some of them have left memory. */
-  recordsAbove(above: Slot): LogRecord[] | null {
+  recordsAbove(above: Slot): WalRecord[] | null {
     if (above < this.#truncatedThrough) return null;
     return this.above(above).map(({ slot, ballot, value }) =>
       ballotsEqual(ballot, ZERO_BALLOT) ? { type: "learned", slot, value } : { type: "accepted", slot, ballot, value },

@@ -73,12 +73,16 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     void this.failed.then((error) => this.#warn(error));
   }
 
-  /** Resolves if the member serves no more: it is fenced, its state stays wrong, or it was removed. It never rejects. */
+  /**
+   * Resolves if the member serves no more: it is fenced, its state stays wrong, or it was removed. It never rejects.
+   */
   get failed(): Promise<SynodError> {
     return this.#failed.promise;
   }
 
-  /** The name of the leader, as far as this member knows. It is no lock: two members can both believe that they lead. */
+  /**
+   * The name of the leader, as far as this member knows. It is no lock: two members can both believe that they lead.
+   */
   get leader(): string | null {
     return this.#leader;
   }
@@ -91,7 +95,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
   /**
    * Resolves once the cluster serves, and this member has caught up and votes. By default it waits without a limit.
    *
-   * @throws `SYNOD_ERR_FENCED` if the member has stopped serving, for example because a changed `apply` replays its log
+   * @throws `SYNOD_ERR_FENCED` if the member has stopped serving, for example because a changed `apply` replays its WAL
    *   to another state.
    * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, if the cluster does not serve within `timeoutMs`.
    * @throws `SYNOD_ERR_CLOSED` if the replica is closed.
@@ -132,7 +136,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
 
   /**
    * Refuses new calls, hands leadership over, waits briefly for open calls, saves the state, and stops. A failed
-   * snapshot never rejects the call: the next start then replays the log.
+   * snapshot never rejects the call: the next start then replays the WAL.
    */
   close(): Promise<void> {
     this.#calls.refuse(closed());

@@ -6,7 +6,7 @@ export const hook: TestHook = async ({ NodeFileSystem }) => {
   const open = fileSystem.open.bind(fileSystem);
   let hasBegun = false;
   fileSystem.open = (path, mode) => {
-    if (path.includes("/log/")) {
+    if (path.includes("/wal/")) {
       if (hasBegun && mode === "read") process.kill(process.pid, "SIGKILL");
       hasBegun ||= mode === "create";
     }

@@ -147,7 +147,7 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   const leaders = await elections.overTime("Leader");
   expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);
 
-  // A damaged log: the member runs and reports why it does not vote, but has no connections.
+  // A damaged WAL: the member runs and reports why it does not vote, but has no connections.
   const { name: leader } = await cluster.leader();
   const [broken = ""] = cluster.names.filter((name) => name !== leader);
   await cluster.kill(broken);

@@ -5,7 +5,7 @@ import { slot } from "../../src/paxos/ids.ts";
 import type { Effects, Input, Limits } from "../../src/paxos/interface.ts";
 import type { ConfigurationChange } from "../../src/paxos/configuration-change.ts";
 import type { Message, MessageType, OutgoingMessage, ReportedEntry } from "../../src/paxos/messages.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../src/paxos/records.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../src/paxos/records.ts";
 import { encodeValue } from "../../src/paxos/value.ts";
 import {
   memberIdOf,
@@ -68,7 +68,7 @@ export function members(
 /** A single core. The test plays all other members. The disk is fast unless the test sets `fastDisk` to false. */
 export class LoneCore {
   readonly core: PaxosCore;
-  readonly records: LogRecord[] = [];
+  readonly records: WalRecord[] = [];
   readonly sent: OutgoingMessage[] = [];
   readonly chosen: Effects["chosen"][number][] = [];
   readonly failed: Effects["failedProposals"][number][] = [];

@@ -19,7 +19,7 @@ async function writeKeys(url: string): Promise<void> {
 
 /** The position of the last written value in the log. */
 async function lastRecord(directory: string): Promise<{ readonly file: string; readonly from: number }> {
-  for (const { file } of (await filesOf(directory)).filter((one) => one.file.endsWith(".log")).reverse()) {
+  for (const { file } of (await filesOf(directory)).filter((one) => one.file.endsWith(".wal")).reverse()) {
     const from = (await readFile(join(directory, file))).lastIndexOf(`value ${KEYS - 1} `);
     if (from >= 0) return { file, from };
   }

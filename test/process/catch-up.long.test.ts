@@ -97,7 +97,7 @@ describe("members that have not taken a snapshot yet", () => {
       await cluster.start(behind);
       await cluster.untilServing(behind);
       expect((await get(cluster.node(behind).url, "k3")).body === fill(119)).toBe(true);
-      expect(await metric(cluster.node(other).url, "synod_log_read_bytes_total")).toBeGreaterThan(20 * MIB);
+      expect(await metric(cluster.node(other).url, "synod_wal_read_bytes_total")).toBeGreaterThan(20 * MIB);
       for (const name of cluster.names) expect(await newestSnapshot(cluster, name)).toBe(0);
     }));
 });

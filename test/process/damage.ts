@@ -40,8 +40,8 @@ export async function flipBit(directory: string, { file, at }: Place): Promise<v
   await writeFile(join(directory, file), bytes);
 }
 
-/** Flips one bit in the written part of the first log segment. */
+/** Flips one bit in the written part of the first WAL segment. */
 export async function damageLog(directory: string): Promise<void> {
-  const log = (await filesOf(directory)).find(({ file }) => file.endsWith(".log"));
+  const log = (await filesOf(directory)).find(({ file }) => file.endsWith(".wal"));
   await flipBit(directory, { file: log?.file ?? "", at: 30 });
 }

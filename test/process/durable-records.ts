@@ -1,16 +1,16 @@
 import { basename } from "node:path";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
-import type { LogRecord } from "../../src/paxos/records.ts";
+import type { WalRecord } from "../../src/paxos/records.ts";
 import { readBatch } from "../../src/engine/storage/wal/batch-codec.ts";
 import { readRecord } from "../../src/engine/storage/wal/record-codec.ts";
 import { readSegmentHeader } from "../../src/engine/storage/wal/segment-header.ts";
 import { isBatchWrite, type TracedDisk } from "./traced-disk.ts";
 import type { SystemCall } from "./strace.ts";
 
-/** A log record of a member. */
+/** A WAL record of a member. */
 export interface DurableRecord {
-  readonly record: LogRecord;
+  readonly record: WalRecord;
   readonly write: SystemCall;
   /** From this moment on, a start after a power loss finds the record. Infinity if it never does. */
   readonly durableAt: number;
@@ -32,7 +32,7 @@ export function durableRecords(
   });
 }
 
-function recordsOf({ target, bytes, offset }: SystemCall, memberId: MemberId): LogRecord[] {
+function recordsOf({ target, bytes, offset }: SystemCall, memberId: MemberId): WalRecord[] {
   if (offset === null) throw new Error("a write to the log has no offset");
   const segment = new Uint8Array(offset + bytes.length);
   segment.set(bytes, offset);
@@ -40,7 +40,7 @@ function recordsOf({ target, bytes, offset }: SystemCall, memberId: MemberId): L
   if (read.kind !== "batch") throw new Error(`the write to ${target} at ${offset} is not a batch: ${read.kind}`);
   const reader = new ByteReader(read.batch.payload);
   if (read.batch.opensSegment) readSegmentHeader(reader);
-  const records: LogRecord[] = [];
+  const records: WalRecord[] = [];
   while (reader.remaining > 0) records.push(readRecord(reader));
   return records;
 }

@@ -4,7 +4,7 @@ import { call, get, put } from "../harness/process/http.ts";
 import { damageLog } from "./damage.ts";
 import { synod, withNewcomers } from "../harness/process/separate-members.ts";
 
-it("a member with a damaged log is fenced, the others keep working, and `synod member replace` replaces it", () =>
+it("a member with a damaged WAL is fenced, the others keep working, and `synod member replace` replaces it", () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>
     withNewcomers(cluster, ["x1"], async (newcomer) => {
       const { name: leader, url } = await cluster.leader();
@@ -15,7 +15,7 @@ it("a member with a damaged log is fenced, the others keep working, and `synod m
       await cluster.start(broken);
       expect(await cluster.status(broken)).toMatchObject({
         role: "fenced",
-        fence: { reason: expect.stringContaining(".log") },
+        fence: { reason: expect.stringContaining(".wal") },
       });
       expect(await get(cluster.node(broken).url, "k")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
       expect((await put(url, "k", "meanwhile")).status).toBe(200);

@@ -64,12 +64,12 @@ async function lostWrites(cluster: TestCluster, load: LoadRun): Promise<string |
   return verdict.verdict === "violation" ? `violation: ${verdict.violations[0]?.reason ?? ""}` : null;
 }
 
-it("the linearizability checker detects that batches of the log are not synced", async () => {
+it("the linearizability checker detects that batches of the WAL are not synced", async () => {
   expect(await killWithout("log-batch", 50, LARGE)).toMatch(/^violation: /);
 });
 
 it.each([
-  ["of the log directory after a segment was created", "log-directory", 1, /^fenced: .*no log/],
+  ["of the WAL directory after a segment was created", "wal-directory", 1, /^fenced: .*no WAL/],
   ["of a snapshot file", "snapshot-file", 2, /^fenced: .*\.snap/],
   ["of the snapshots directory after a rename", "snapshot-directory", 4, /^fenced: .*snapshot/],
   ["of the identity file", "identity-file", 1, /^fenced: .*identity/],

@@ -33,7 +33,7 @@ it("a leader repairs its snapshot, and a member that lost its disk then gets it"
 it("a lone member finds that its log is deleted, and writes it again", () =>
   withCluster({ nodes: 1, disk: "real" }, async (cluster) => {
     expect((await put(cluster.node("n1").url, "k", "v")).status).toBe(200);
-    await rm(join(cluster.dataDir("n1"), "log"), { recursive: true });
+    await rm(join(cluster.dataDir("n1"), "wal"), { recursive: true });
     await cluster.untilLogged("n1", /the data directory is repaired/);
     await cluster.kill("n1");
     await cluster.start("n1");
@@ -46,7 +46,7 @@ it("`synod recover` salvages a fenced directory, says what is missing and keeps 
     const keys = ["before", "damaged", "after"];
     for (const key of keys) expect((await put(cluster.node("n1").url, key, "v")).status).toBe(200);
     await cluster.kill("n1");
-    const [directory, file] = [cluster.dataDir("n1"), "log/0000000001.log"];
+    const [directory, file] = [cluster.dataDir("n1"), "wal/0000000001.wal"];
     await flipBit(directory, { file, at: (await readFile(join(directory, file))).indexOf("damaged") });
     const old = await readFile(join(directory, file));
     await cluster.start("n1");

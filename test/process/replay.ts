@@ -1,5 +1,5 @@
 import type { Message } from "../../src/paxos/messages.ts";
-import type { LogRecord } from "../../src/paxos/records.ts";
+import type { WalRecord } from "../../src/paxos/records.ts";
 import { decodeControlValue, encodeValue } from "../../src/paxos/value.ts";
 import { Checker, Violation } from "../../src/simulation/scenario/checker.ts";
 import { Disk } from "../../src/simulation/scenario/disk.ts";
@@ -14,8 +14,8 @@ interface Step {
   /** Unix time in seconds. */
   readonly at: number;
   readonly member: number;
-  readonly written?: LogRecord;
-  readonly durable?: LogRecord;
+  readonly written?: WalRecord;
+  readonly durable?: WalRecord;
   readonly sent?: Message;
 }
 
@@ -88,7 +88,7 @@ function stepsOf(root: string, processes: readonly Traced[]): Step[] {
   );
 }
 
-/** A start writes the last batch of the log again. `Checker` would take its older ballots for a broken promise. */
+/** A start writes the last batch of the WAL again. `Checker` would take its older ballots for a broken promise. */
 function withoutCopies(records: readonly DurableRecord[]): DurableRecord[] {
   return [...Map.groupBy(records, ({ record }) => JSON.stringify(record)).values()].map((same) =>
     same.reduce((first, copy) => ({ ...first, durableAt: Math.min(first.durableAt, copy.durableAt) })),

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { SystemCall } from "./strace.ts";
 import { TracedDisk } from "./traced-disk.ts";
 
-const SEGMENT = "/data/log/0000000001.log";
+const SEGMENT = "/data/wal/0000000001.wal";
 
 /** Which calls count as changes when a segment is created, gets this byte, and is deleted. */
 function changesWith(byte: number): boolean[] {

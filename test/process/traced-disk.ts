@@ -10,9 +10,9 @@ const isWithin = (path: string, directory: string): boolean => path === director
 /** The lock of a data directory holds no data. */
 const LOCK = /\/lock(-journal)?$/;
 
-/** Whether a call writes a batch to the log, not the zeros of a preallocated segment. */
+/** Whether a call writes a batch to the WAL, not the zeros of a preallocated segment. */
 export function isBatchWrite({ name, target, bytes }: SystemCall): boolean {
-  return name.startsWith("pwrite") && /\/log\/\d{10}\.log$/.test(target) && bytes.some((byte) => byte !== 0);
+  return name.startsWith("pwrite") && /\/wal\/\d{10}\.wal$/.test(target) && bytes.some((byte) => byte !== 0);
 }
 
 /**

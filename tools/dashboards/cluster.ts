@@ -166,9 +166,9 @@ const throughput = {
       ],
       { unit: "none", description: "Average number of commands that share one disk sync of the leader." },
     ),
-    lines("Log writes", [{ expr: `sum by (pod) (${rate("synod_log_written_bytes_total")})`, legend: "{{pod}}" }], {
+    lines("Log writes", [{ expr: `sum by (pod) (${rate("synod_wal_written_bytes_total")})`, legend: "{{pod}}" }], {
       unit: "Bps",
-      description: "Bytes written to the log and synced.",
+      description: "Bytes written to the WAL and synced.",
     }),
     lines("Queues", [{ expr: `max by (queue) (synod_queue_depth{${OF}})`, legend: "{{queue}}" }], {
       description: "The longest queue of each kind. Requests that find a queue full are rejected as busy.",
@@ -240,13 +240,13 @@ const storage = {
   height: 8,
   width: 8,
   panels: [
-    lines("Log on disk", [{ expr: `max by (pod) (synod_log_bytes{${OF}})`, legend: "{{pod}}" }], {
+    lines("WAL size", [{ expr: `max by (pod) (synod_wal_bytes{${OF}})`, legend: "{{pod}}" }], {
       unit: "bytes",
       description: "Truncated after each snapshot.",
     }),
     lines(
       "Log since the last snapshot",
-      [{ expr: `max by (pod) (synod_log_since_snapshot_bytes{${OF}})`, legend: "{{pod}}" }],
+      [{ expr: `max by (pod) (synod_wal_since_snapshot_bytes{${OF}})`, legend: "{{pod}}" }],
       {
         unit: "bytes",
         description:

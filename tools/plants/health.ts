@@ -43,7 +43,7 @@ export const HEALTH: readonly Plant[] = [
   {
     name: "read-before-the-replay",
     rule: "11a",
-    mistake: "A member that has just started serves before it has replayed its log.",
+    mistake: "A member that has just started serves before it has replayed its WAL.",
     patches: [
       {
         file: "engine/member/apply/replay.ts",

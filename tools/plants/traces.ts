@@ -446,7 +446,7 @@ export const TRACES: readonly Trace[] = [
   },
   {
     rule: "11a",
-    trace: "A member restarts, and a client reads its state before the log is replayed.",
+    trace: "A member restarts, and a client reads its state before the WAL is replayed.",
     plants: ["read-before-the-replay"],
   },
   {

@@ -10,7 +10,7 @@ prom-client, except for its samples of the event loop's lag.`;
 
 const ETCD_NOTE = `The etcd port also serves these metrics, so that etcd's own alerts and dashboard work. \`To\` and
 \`From\` hold the name of a peer. There is no \`etcd_disk_backend_commit_duration_seconds\`, because synod has no second
-database beside its log.`;
+database beside its WAL.`;
 
 /** A metric belongs to the first section that matches its name after `synod_`. */
 const SECTIONS = [
@@ -32,7 +32,7 @@ const SECTIONS = [
     names: /^(peer|dropped)/,
     note: "`peer` is the name of another member. A member and its replacement with the same name count as one peer.",
   },
-  { title: "Is the disk healthy?", names: /^(sync|unsynced|disk|log|snapshot)/ },
+  { title: "Is the disk healthy?", names: /^(sync|unsynced|disk|wal|snapshot)/ },
   {
     title: "What is stored?",
     names: /^(keys|revision|state|sessions|lease|idempotency|client|current|history|compact|unarchived|archive)/,

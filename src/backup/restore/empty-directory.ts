@@ -6,7 +6,7 @@ import {
   isMemberFile,
   join,
   LOCK_FILE,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   NO_ETCD_FILE,
   RECOVERED_DIRECTORY,
   SNAPSHOT_DIRECTORY,
@@ -17,7 +17,7 @@ import { isResetPending } from "../../engine/storage/directory/directory-swap.ts
 import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
 import { readProgress } from "../../engine/storage/directory/progress-file.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { readLog } from "../../engine/storage/recovery/recover-wal.ts";
+import { readWal } from "../../engine/storage/recovery/recover-wal.ts";
 
 /** The remains of an interrupted restore, and the directory that every new file system starts with. */
 const IGNORED: readonly string[] = [RECOVERED_DIRECTORY, "lost+found"];
@@ -53,7 +53,7 @@ async function listFiles(fileSystem: FileSystem, directory: string): Promise<str
     const path = join(directory, name);
     // etcd keeps its data in a subdirectory of this name.
     if (name === NO_ETCD_FILE && (await fileSystem.readFile(path).catch(() => null)) !== null) continue;
-    if (name === LOG_DIRECTORY || name === SNAPSHOT_DIRECTORY)
+    if (name === WAL_DIRECTORY || name === SNAPSHOT_DIRECTORY)
       for (const file of await fileSystem.list(path)) paths.push(join(name, file));
     else if (!IGNORED.includes(name)) paths.push(name);
   }
@@ -64,12 +64,12 @@ async function hasData(fileSystem: FileSystem, directory: string, paths: readonl
   const has = (name: string): boolean => paths.some((path) => path.split("/")[0] === name);
   if (has(SWAP_FILE)) return !(await isResetPending(fileSystem, directory));
   if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), USURPER_FILE, SNAPSHOT_DIRECTORY].some(has)) return true;
-  if (!has(LOG_DIRECTORY)) return false;
+  if (!has(WAL_DIRECTORY)) return false;
   // The bootstrap record may be lost, so the other files must agree.
   const owner = await readIdentity(fileSystem, directory);
   if (owner === null || typeof (await readProgress(fileSystem, directory))?.cluster === "string") return true;
-  const log = { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: owner.identity.id };
-  return (await readLog(log, { snapshot: null, bootstrapped: false, watermark: 0 })).nextRecord > 1;
+  const wal = { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: owner.identity.id };
+  return (await readWal(wal, { snapshot: null, bootstrapped: false, watermark: 0 })).nextRecord > 1;
 }
 
 /** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process has the directory. */

@@ -14,7 +14,7 @@ import { ownEntry, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { locked } from "./empty-directory.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
-export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence" | "damage" | "logDamaged"> {
+export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence" | "damage" | "walDamaged"> {
   readonly member: string;
   readonly cluster: string;
   /** The members of the old configuration that will not be part of the new cluster. */
@@ -81,7 +81,7 @@ export async function recoverDirectory(options: RecoverOptions): Promise<Recover
  * opened.
  */
 async function prepare(options: RecoverOptions, old: DirectoryContents): Promise<Recovered | null> {
-  const { bootstrap, identity, state, knownChosen, missing, fence, damage, logDamaged } = old;
+  const { bootstrap, identity, state, knownChosen, missing, fence, damage, walDamaged } = old;
   const { configuration, slot } = old.handle;
   const self = allMembers(configuration).find(({ id: memberId }) => memberId === identity.id);
   const address = (options.peers && ownEntry(options.peers, identity.name).address) ?? options.address ?? self?.address;
@@ -103,7 +103,7 @@ async function prepare(options: RecoverOptions, old: DirectoryContents): Promise
     missing,
     fence,
     damage,
-    logDamaged,
+    walDamaged,
   };
   const answer = await options.confirm(plan);
   if (answer === false) return null;

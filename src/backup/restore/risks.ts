@@ -7,12 +7,12 @@ export function risksOf({
   missing,
   fence,
   damage,
-  logDamaged,
+  walDamaged,
 }: Omit<RecoveryPlan, "member" | "cluster" | "others" | "revision" | "keys" | "archived">): string[] {
   const risks = [`Acknowledged writes after slot ${slot} are lost. This directory cannot tell whether there are any.`];
   if (fence !== null) risks.push(`The directory is fenced (${fence.kind}): ${fence.reason}`);
   for (const found of damage) if (found !== fence?.reason) risks.push(`The directory is damaged: ${found}`);
-  if (logDamaged)
+  if (walDamaged)
     risks.push(
       "Only the intact parts of the log are kept. Acknowledged writes in the other parts are lost, and proposals that they had replaced may take effect.",
     );

@@ -7,7 +7,7 @@ import {
   isMemberFile,
   join,
   LOCK_FILE,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   SNAPSHOT_DIRECTORY,
 } from "../../engine/storage/directory/directory-layout.ts";
 import { emptySubdirectory } from "../../engine/storage/directory/directory-swap.ts";
@@ -115,7 +115,7 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
 async function removeRemains(fileSystem: FileSystem, directory: string): Promise<void> {
   await fileSystem.makeDirectory(directory);
   await locked(fileSystem, directory, async () => {
-    for (const name of [LOG_DIRECTORY, SNAPSHOT_DIRECTORY]) await emptySubdirectory(fileSystem, directory, name);
+    for (const name of [WAL_DIRECTORY, SNAPSHOT_DIRECTORY]) await emptySubdirectory(fileSystem, directory, name);
     const names = (await fileSystem.list(directory)).filter(
       (name) => isMemberFile(name) && !name.startsWith(LOCK_FILE),
     );

@@ -162,7 +162,7 @@ export class Joiner {
     }
   }
 
-  /** A member has dialed this one. `configuration` is null until this member runs and has replayed its log. */
+  /** A member has dialed this one. `configuration` is null until this member runs and has replayed its WAL. */
   called(call: Call, configuration: Configuration | null): void {
     if (!isFormerPeer(call, this.#parts.self)) return;
     const record = this.#parts.record();

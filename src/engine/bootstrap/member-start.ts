@@ -19,13 +19,13 @@ export interface StartParts
   /** Where a second cluster may run. Default: the other listed addresses. */
   readonly ignoredPeers?: readonly string[] | undefined;
   readonly note: RestoreNote | null;
-  /** Null until the log is replayed. */
+  /** Null until the WAL is replayed. */
   member(): Member | null;
   isFenced(): boolean;
   /** Aborts when the process begins to stop. */
   readonly signal?: AbortSignal;
   wasStopped(): boolean;
-  /** Replays the log and creates the member, if the directory has a bootstrap record. */
+  /** Replays the WAL and creates the member, if the directory has a bootstrap record. */
   beginIfBootstrapped(): Promise<void>;
   /** Records a fence that comes before the member exists. */
   reportFence(fence: Fence): void;

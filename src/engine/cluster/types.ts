@@ -171,7 +171,7 @@ export interface Status {
   /** Highest slot that this member knows to be chosen. */
   readonly chosen: number;
   readonly applied: number;
-  /** Null while a restarted member restores its snapshot and replays its log. Only the store has revisions. */
+  /** Null while a restarted member restores its snapshot and replays its WAL. Only the store has revisions. */
   readonly revision: number | null;
   readonly health: Health;
   readonly configuration: {

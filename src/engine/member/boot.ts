@@ -14,7 +14,7 @@ export interface BootParts<M extends Member> extends Omit<MemberParts<M["state"]
 }
 
 /**
- * Starts a member on an open storage, in a server and in the simulator alike: replays the log, creates the member, and
+ * Starts a member on an open storage, in a server and in the simulator alike: replays the WAL, creates the member, and
  * connects it to its disk. The caller then brings the links up. Throws the errors of `replay`.
  */
 export async function bootMember<M extends Member>(

@@ -84,7 +84,7 @@ export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly limits?: Partial<Limits>;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
-  /** The space for this member's log and snapshots. Default: no limit. */
+  /** The space for this member's WAL and snapshots. Default: no limit. */
   readonly disk?: { readonly usableBytes: number };
   /** The least growth of the log that triggers a snapshot. See `SnapshotTaker`. */
   readonly snapshotBytes?: number;

@@ -38,7 +38,7 @@ const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
  * Runs one member: passes inputs to the Paxos core and carries out the effects that the core returns.
  *
  * All inputs of one turn of the event loop are collected first. Their effects are then carried out together, so that
- * messages, log records and applied entries are batched. To follow a write, read `WriteAdmission.submit`, `#turn` and
+ * messages, WAL records and applied entries are batched. To follow a write, read `WriteAdmission.submit`, `#turn` and
  * `#applied`.
  */
 export class Member<S extends ReplicatedState = ReplicatedState> {
@@ -271,7 +271,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components.linkDown(peer);
   }
 
-  /** All log records up to number `record` are durable. */
+  /** All WAL records up to number `record` are durable. */
   durable(record: number): void {
     if (this.status.has("stopping")) return;
     this.#ticker.catchUp();

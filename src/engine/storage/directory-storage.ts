@@ -1,12 +1,12 @@
 import { assert } from "../../base/codec/assert.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import { saveBootstrap } from "./directory/bootstrap-file.ts";
 import {
   BOOTSTRAP_FILE,
   IDENTITY_FILE,
   join,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   PROGRESS_FILE,
   SNAPSHOT_DIRECTORY,
 } from "./directory/directory-layout.ts";
@@ -16,12 +16,12 @@ import {
   type BootstrapRecord,
   type FileSystem,
   type Identity,
-  type LogSize,
+  type WalSize,
   type SnapshotReader,
   type Storage,
   type StorageStats,
 } from "./interface.ts";
-import type { LogWriter } from "./wal/wal-writer.ts";
+import type { WalWriter } from "./wal/wal-writer.ts";
 import { readRun } from "./wal/read-run.ts";
 import type { SegmentList } from "./wal/segment-list.ts";
 import { scrubDirectory } from "./scrub.ts";
@@ -33,10 +33,10 @@ export interface DirectoryStorageParts {
   readonly owner: DirectoryOwner;
   readonly bootstrap: BootstrapRecord | null;
   readonly state: RecoveredState;
-  readonly log: LogWriter;
+  readonly wal: WalWriter;
   readonly segments: SegmentList;
   readonly snapshots: SnapshotStore;
-  readonly aboveSnapshot: LogSize;
+  readonly aboveSnapshot: WalSize;
   readonly progress: SavedProgress | null;
   readonly unlock: () => Promise<void>;
 }
@@ -51,8 +51,8 @@ export class DirectoryStorage implements Storage {
   readonly #parts: Omit<DirectoryStorageParts, "state">;
   /** Settles when the last write of a small file or a snapshot has ended. These writes run one at a time. */
   #writing: Promise<void> = Promise.resolve();
-  /** The counters of the log when the last snapshot was started. */
-  #atSnapshot: LogSize;
+  /** The counters of the WAL when the last snapshot was started. */
+  #atSnapshot: WalSize;
   /** Whether the newest snapshot may be damaged, so that one of the same slot may replace it. */
   #snapshotSuspect = false;
   #closed: Promise<void> | null = null;
@@ -63,7 +63,7 @@ export class DirectoryStorage implements Storage {
     this.stateVersion = parts.owner.stateVersion;
     this.recovered = state;
     this.bootstrap = parts.bootstrap;
-    const { records, recordBytes } = parts.log.stats;
+    const { records, recordBytes } = parts.wal.stats;
     this.#atSnapshot = {
       records: records - parts.aboveSnapshot.records,
       bytes: recordBytes - parts.aboveSnapshot.bytes,
@@ -71,7 +71,7 @@ export class DirectoryStorage implements Storage {
     this.progress = new ProgressFile(parts.fileSystem, parts.directory, parts.progress, () => ({
       ...this.identity,
       cluster: this.bootstrap?.cluster ?? null,
-      batch: this.#parts.log.syncedBatch,
+      batch: this.#parts.wal.syncedBatch,
     }));
   }
 
@@ -97,8 +97,8 @@ export class DirectoryStorage implements Storage {
     });
   }
 
-  append(records: readonly LogRecord[], firstRecord: number): void {
-    this.#parts.log.append(records, firstRecord);
+  append(records: readonly WalRecord[], firstRecord: number): void {
+    this.#parts.wal.append(records, firstRecord);
   }
 
   async readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]> {
@@ -106,10 +106,10 @@ export class DirectoryStorage implements Storage {
     const isCovered = (): boolean => fromSlot <= segments.truncatedThrough;
     if (isCovered()) return [];
     const run = segments.findMany(fromSlot, throughSlot, maxBytes);
-    assert(run !== null, () => `slot ${fromSlot} is in the log when it is read`);
+    assert(run !== null, () => `slot ${fromSlot} is in the WAL when it is read`);
     try {
       return await readRun(
-        { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: this.identity.id },
+        { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: this.identity.id },
         run,
         maxBytes,
       );
@@ -121,24 +121,24 @@ export class DirectoryStorage implements Storage {
   }
 
   keepLog(above: Slot | null): void {
-    const { log, segments, snapshots } = this.#parts;
+    const { wal, segments, snapshots } = this.#parts;
     segments.keptAbove = above ?? Infinity;
     if (this.#closed !== null || snapshots.newest === null) return;
     // Ignore a failure: the next snapshot truncates again, and reports the error.
-    void segments.truncate(snapshots.newest.slot, log.syncedSegment).catch(() => {});
+    void segments.truncate(snapshots.newest.slot, wal.syncedSegment).catch(() => {});
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#serially(async () => {
-      const { log, segments, snapshots } = this.#parts;
+      const { wal, segments, snapshots } = this.#parts;
       const newest = snapshots.newest?.slot ?? 0;
       if (handle.slot < newest || (handle.slot === newest && !this.#snapshotSuspect)) return;
-      const { records, recordBytes } = log.stats;
+      const { records, recordBytes } = wal.stats;
       await snapshots.write(handle, chunks);
       this.#snapshotSuspect = false;
       this.#atSnapshot = { records, bytes: recordBytes };
       await snapshots.removeOlder();
-      await segments.truncate(handle.slot, log.syncedSegment);
+      await segments.truncate(handle.slot, wal.syncedSegment);
     });
   }
 
@@ -155,29 +155,29 @@ export class DirectoryStorage implements Storage {
 
   beginRepair(): Promise<void> {
     return this.#serially(async () => {
-      const { fileSystem, directory, log, snapshots } = this.#parts;
+      const { fileSystem, directory, wal, snapshots } = this.#parts;
       await this.progress.rewrite();
       // Write the identity file last. Alone in an emptied directory, it would look like a member that has never voted.
       if (this.bootstrap !== null) await saveBootstrap(fileSystem, directory, null, this.bootstrap);
       await writeIdentity(fileSystem, directory, { ...this.#parts.owner, stateVersion: this.stateVersion });
-      for (const name of [LOG_DIRECTORY, SNAPSHOT_DIRECTORY]) await fileSystem.makeDirectory(join(directory, name));
-      await log.renewBlanks();
+      for (const name of [WAL_DIRECTORY, SNAPSHOT_DIRECTORY]) await fileSystem.makeDirectory(join(directory, name));
+      await wal.renewBlanks();
       this.#snapshotSuspect = snapshots.newest !== null;
     });
   }
 
-  async rewriteLog(slot: Slot, records: readonly LogRecord[]): Promise<void> {
-    const { log, segments, snapshots } = this.#parts;
-    await log.repeatAbove(slot, records);
-    await segments.truncate(snapshots.newest?.slot ?? 0, log.syncedSegment);
+  async rewriteWal(slot: Slot, records: readonly WalRecord[]): Promise<void> {
+    const { wal, segments, snapshots } = this.#parts;
+    await wal.repeatAbove(slot, records);
+    await segments.truncate(snapshots.newest?.slot ?? 0, wal.syncedSegment);
     await this.progress.save();
   }
 
   stats(): StorageStats {
-    const { log, segments, snapshots } = this.#parts;
-    const { records, syncs, waitingBytes, recordBytes, full, scarce } = log.stats;
+    const { wal, segments, snapshots } = this.#parts;
+    const { records, syncs, waitingBytes, recordBytes, full, scarce } = wal.stats;
     return {
-      logBytes: segments.bytes,
+      walBytes: segments.bytes,
       segments: segments.count,
       records,
       bytesSinceSnapshot: recordBytes - this.#atSnapshot.bytes,
@@ -203,10 +203,10 @@ export class DirectoryStorage implements Storage {
   }
 
   async #close(): Promise<void> {
-    const { log, segments, snapshots, unlock } = this.#parts;
+    const { wal, segments, snapshots, unlock } = this.#parts;
     try {
       await this.#writing;
-      await log.close();
+      await wal.close();
       await this.progress.close();
       await segments.truncate(0, 0);
       await snapshots.close();

@@ -1,6 +1,6 @@
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
 import type { Origin } from "./directory/origin.ts";
 
 /**
@@ -24,7 +24,7 @@ export interface BootstrapRecord {
   readonly configurationSlot: Slot;
 }
 
-/** A data directory that this process has locked. If its member is fenced, the log and the state are not used. */
+/** A data directory that this process has locked. If its member is fenced, the WAL and the state are not used. */
 export interface MemberDirectory {
   readonly identity: Identity;
   /** Null until the member belongs to a cluster. */
@@ -55,7 +55,7 @@ export interface MemberDirectory {
   close(): Promise<void>;
 }
 
-/** The durable state of one member: its log and its newest snapshot. */
+/** The durable state of one member: its WAL and its newest snapshot. */
 export interface Storage extends MemberDirectory {
   /** The state that the directory had when it was opened. Its chosen entries stay on disk, for `readValues`. */
   readonly recovered: RecoveredState;
@@ -64,15 +64,15 @@ export interface Storage extends MemberDirectory {
   forgetEntries(): void;
 
   /**
-   * Queues records for the log and returns at once. `records[0]` has the number `firstRecord`. Records that arrive
+   * Queues records for the WAL and returns at once. `records[0]` has the number `firstRecord`. Records that arrive
    * during a sync form the next batch, and one write and one fdatasync make the whole batch durable (group commit).
    */
-  append(records: readonly LogRecord[], firstRecord: number): void;
+  append(records: readonly WalRecord[], firstRecord: number): void;
 
   /**
-   * Reads durable values from the log, for consecutive slots from `fromSlot` on. For each slot it returns the value
+   * Reads durable values from the WAL, for consecutive slots from `fromSlot` on. For each slot it returns the value
    * that was written last. It may stop before `throughSlot`, and stops before `maxBytes` is exceeded, but returns at
-   * least one value. Returns none if the log was truncated at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
+   * least one value. Returns none if the WAL was truncated at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
    */
   readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]>;
 
@@ -83,7 +83,7 @@ export interface Storage extends MemberDirectory {
   keepLog(above: Slot | null): void;
 
   /**
-   * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the log segments that
+   * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the WAL segments that
    * the new one covers (rule 20, verified snapshot). Each chunk is copied before the next one is requested.
    */
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -98,7 +98,7 @@ export interface Storage extends MemberDirectory {
 
   /**
    * Replaces the small documents and the blank segments, and lets the next snapshot replace one of the same slot.
-   * `rewriteLog` and `writeSnapshot` complete the repair, in any order.
+   * `rewriteWal` and `writeSnapshot` complete the repair, in any order.
    */
   beginRepair(): Promise<void>;
 
@@ -106,10 +106,10 @@ export interface Storage extends MemberDirectory {
    * Begins a new segment with `records`, which must repeat every entry above `slot` that was appended so far. Once a
    * snapshot covers `slot`, nothing needs the older segments, and they are deleted.
    */
-  rewriteLog(slot: Slot, records: readonly LogRecord[]): Promise<void>;
+  rewriteWal(slot: Slot, records: readonly WalRecord[]): Promise<void>;
 }
 
-/** Lower bounds that are kept outside the log: how far this log was synced, and how far the peers have come. */
+/** Lower bounds that are kept outside the WAL: how far this WAL was synced, and how far the peers have come. */
 export interface Progress {
   /** What is known of the peers' boots, as opaque JSON. Starts as the last saved value, or null if that is lost. */
   peers: unknown;
@@ -134,14 +134,14 @@ export interface SnapshotReader {
   close(): Promise<void>;
 }
 
-/** A part of the log: the number of its records, and their size. */
-export interface LogSize {
+/** A part of the WAL: the number of its records, and their size. */
+export interface WalSize {
   readonly records: number;
   readonly bytes: number;
 }
 
 export interface StorageStats {
-  readonly logBytes: number;
+  readonly walBytes: number;
   readonly segments: number;
   /**
    * Number of records made durable since the directory was created. It never decreases. Peers compare it with the last
@@ -161,7 +161,7 @@ export interface StorageStats {
    * segments (rule 15, full disk).
    */
   readonly full: boolean;
-  /** The disk is full, and so little log space is left that it is reserved for promises, barriers and deletes. */
+  /** The disk is full, and so little WAL space is left that it is reserved for promises, barriers and deletes. */
   readonly scarce: boolean;
 }
 
@@ -200,7 +200,7 @@ export interface FileSystem {
   remove(path: string): Promise<void>;
   /** Runs fsync on a directory, which makes the creation, renaming and removal of files in it durable. */
   syncDirectory(path: string): Promise<void>;
-  /** A writer for one log. The log closes it. */
+  /** A writer for one WAL. The WAL closes it. */
   durableWriter(): DurableWriter;
   /**
    * Takes a lock that is released when the process exits. Throws `SYNOD_ERR_DIRECTORY_LOCKED` when another process
@@ -231,7 +231,7 @@ export interface FileHandle {
 /** Called once per write: with null when the bytes are durable, otherwise with the write or sync error. */
 export type WriteDone = (error: unknown) => void;
 
-/** Writes and syncs in one step. Used by the log, where per-call overhead matters. One write at a time. */
+/** Writes and syncs in one step. Used by the WAL, where per-call overhead matters. One write at a time. */
 export interface DurableWriter {
   /** Always calls `onDone` asynchronously. `bytes` must not change until then. */
   write(file: FileHandle, bytes: Uint8Array, position: number, onDone: WriteDone): void;

@@ -11,7 +11,7 @@ import {
   isMemberFile,
   join,
   LOCK_FILE,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   segmentName,
   segmentNumbers,
   SNAPSHOT_DIRECTORY,
@@ -22,8 +22,8 @@ import { loadBootstrap } from "./directory/bootstrap-file.ts";
 import { drawMemberId, loadIdentity, requireKnownFormat } from "./directory/identity-file.ts";
 import { readProgress } from "./directory/progress-file.ts";
 import type { FileSystem, Storage, StorageListener } from "./interface.ts";
-import { LogWriter } from "./wal/wal-writer.ts";
-import { type LogEvidence, recoverLog } from "./recovery/recover-wal.ts";
+import { WalWriter } from "./wal/wal-writer.ts";
+import { type WalEvidence, recoverWal } from "./recovery/recover-wal.ts";
 import { SegmentList } from "./wal/segment-list.ts";
 import { SnapshotStore } from "./snapshots/snapshot-store.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
@@ -31,12 +31,12 @@ import type { MachineIdentity } from "../state-machine.ts";
 import { STORE_IDENTITY } from "../../base/codec/formats.ts";
 
 export interface StorageOptions {
-  /** Size of a log segment in bytes. A batch that is larger gets a larger segment. Default 8 MiB. */
+  /** Size of a WAL segment in bytes. A batch that is larger gets a larger segment. Default 8 MiB. */
   readonly segmentBytes?: number;
   /** Maximum bytes of records in a batch; a larger record gets a batch of its own. Default 1 MiB. */
   readonly maxBatchBytes?: number;
   /**
-   * How long the log must be idle, in milliseconds, before it writes an end marker: an empty batch which proves that
+   * How long the WAL must be idle, in milliseconds, before it writes an end marker: an empty batch which proves that
    * the last one was synced. At most 100 (rule 14, corrupt disk); default 50.
    */
   readonly endMarkerAfterMs?: number;
@@ -57,19 +57,19 @@ export interface OpenStorage {
   readonly options?: StorageOptions;
 }
 
-const MAX_BATCH_BYTES = bound("logBatchBytes", 1024 * 1024);
+const MAX_BATCH_BYTES = bound("walBatchBytes", 1024 * 1024);
 const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, endMarkerAfterMs: 50, timers: systemClock };
 
 /**
  * Opens the data directory of a member, or creates it. When this resolves, everything that was read is durable, and the
- * log continues in a new segment. Throws:
+ * WAL continues in a new segment. Throws:
  *
  * - `SYNOD_ERR_DIRECTORY_LOCKED` while another process uses the directory
  * - `SYNOD_ERR_VERSION` when the directory has another format, or a state version that this release does not know
  * - `SYNOD_ERR_OTHER_MACHINE` when the directory holds the data of another state machine
  * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged in every read, and `SYNOD_ERR_FENCED` on every later
  *   attempt
- * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a log segment
+ * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a WAL segment
  * - `SYNOD_ERR_DISK` for all other disk errors
  */
 export async function openStorage(open: OpenStorage): Promise<Storage> {
@@ -128,20 +128,20 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
   const progress = saved?.id === owner.identity.id ? saved : null;
   const snapshots = await SnapshotStore.open(fileSystem, directory);
   try {
-    const { log, state, aboveSnapshot, segments } = await openLog(open, snapshots, owner.identity.id, {
+    const { wal, state, aboveSnapshot, segments } = await openWal(open, snapshots, owner.identity.id, {
       snapshot: snapshots.newest,
       bootstrapped: bootstrap !== null,
       watermark: progress?.batch ?? 0,
     });
     await snapshots.removeOlder();
-    if (snapshots.newest !== null) await segments.truncate(snapshots.newest.slot, log.syncedSegment);
+    if (snapshots.newest !== null) await segments.truncate(snapshots.newest.slot, wal.syncedSegment);
     return new DirectoryStorage({
       fileSystem,
       directory,
       owner,
       bootstrap,
       state,
-      log,
+      wal,
       segments,
       snapshots,
       aboveSnapshot,
@@ -154,13 +154,13 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
   }
 }
 
-async function openLog(open: OpenStorage, snapshots: SnapshotStore, memberId: MemberId, evidence: LogEvidence) {
+async function openWal(open: OpenStorage, snapshots: SnapshotStore, memberId: MemberId, evidence: WalEvidence) {
   const { fileSystem, listener } = open;
-  const directory = join(open.directory, LOG_DIRECTORY);
-  const recovered = await recoverLog({ fileSystem, directory, memberId }, evidence);
+  const directory = join(open.directory, WAL_DIRECTORY);
+  const recovered = await recoverWal({ fileSystem, directory, memberId }, evidence);
   const segments = new SegmentList(fileSystem, directory, recovered.segments);
   const { summary, synced, nextSequence, nextRecord, nextSegment, state, aboveSnapshot } = recovered;
-  const log = new LogWriter({
+  const wal = new WalWriter({
     ...DEFAULTS,
     maxBatchBytes: MAX_BATCH_BYTES.value,
     ...open.options,
@@ -179,20 +179,20 @@ async function openLog(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
   try {
     // Delete these first: on a full disk the new segment may need their space.
     for (const segment of recovered.unopened) await fileSystem.remove(join(directory, segmentName(segment)));
-    await log.begin(recovered.carried);
+    await wal.begin(recovered.carried);
     for (const segment of recovered.superseded) await fileSystem.remove(join(directory, segmentName(segment)));
   } catch (error) {
-    await log.close();
+    await wal.close();
     throw error;
   }
-  return { log, state, aboveSnapshot, segments };
+  return { wal, state, aboveSnapshot, segments };
 }
 
 /** Whether the directory has no data, so that a new member may be created in it. */
 async function isUnused(fileSystem: FileSystem, directory: string): Promise<boolean> {
-  const log = await fileSystem.list(join(directory, LOG_DIRECTORY));
+  const wal = await fileSystem.list(join(directory, WAL_DIRECTORY));
   const snapshots = await fileSystem.list(join(directory, SNAPSHOT_DIRECTORY));
-  return segmentNumbers(log).length === 0 && snapshotSlots(snapshots).length === 0;
+  return segmentNumbers(wal).length === 0 && snapshotSlots(snapshots).length === 0;
 }
 
 async function removeTemporaryFiles(fileSystem: FileSystem, directory: string): Promise<void> {
@@ -204,13 +204,13 @@ async function removeTemporaryFiles(fileSystem: FileSystem, directory: string): 
 }
 
 function directoriesOf(directory: string): readonly string[] {
-  return [directory, join(directory, LOG_DIRECTORY), join(directory, SNAPSHOT_DIRECTORY)];
+  return [directory, join(directory, WAL_DIRECTORY), join(directory, SNAPSHOT_DIRECTORY)];
 }
 
 /** Converts operating system errors, which have a code. Anything else is a bug and is returned unchanged. */
 function asSynodError(error: unknown, directory: string): unknown {
   if (error instanceof SynodError || !(error instanceof Error) || !("code" in error)) return error;
-  if (isNoSpace(error)) return new SynodError("SYNOD_ERR_NO_SPACE", `${error.message}: no space for a new log segment`);
+  if (isNoSpace(error)) return new SynodError("SYNOD_ERR_NO_SPACE", `${error.message}: no space for a new WAL segment`);
   const cause = String(error.code);
   const message = NOT_WRITABLE.has(cause) ? notWritable(directory, error.message) : error.message;
   return new SynodError("SYNOD_ERR_DISK", message, { cause });

@@ -1,11 +1,11 @@
 import { bound } from "../../base/codec/bound.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import { corrupt } from "./errors.ts";
-import { join, LOG_DIRECTORY, segmentName, SNAPSHOT_DIRECTORY, snapshotName } from "./directory/directory-layout.ts";
+import { join, WAL_DIRECTORY, segmentName, SNAPSHOT_DIRECTORY, snapshotName } from "./directory/directory-layout.ts";
 import { unseal } from "./directory/sealed-document.ts";
 import type { FileHandle, FileSystem } from "./interface.ts";
 import { readBatch } from "./wal/batch-codec.ts";
-import type { LogWriter } from "./wal/wal-writer.ts";
+import type { WalWriter } from "./wal/wal-writer.ts";
 import { isZero } from "./wal/sector.ts";
 import type { BlankRange } from "./wal/segment-allocator.ts";
 import type { SegmentEntry, SegmentList } from "./wal/segment-list.ts";
@@ -21,7 +21,7 @@ export interface ScrubbedDirectory {
   readonly memberId: MemberId;
   /** The names of the small documents that the directory must have. */
   readonly documents: readonly string[];
-  readonly log: LogWriter;
+  readonly wal: WalWriter;
   readonly segments: SegmentList;
   readonly snapshots: SnapshotStore;
 }
@@ -33,15 +33,15 @@ type Steps = AsyncGenerator<number, void>;
 /** See `Storage.scrub`. Each step opens its file by name, so it notices a deletion and keeps nothing open. */
 export async function* scrubDirectory(scrubbed: ScrubbedDirectory): Steps {
   const scrub = { ...scrubbed, memory: new Uint8Array(STEP_BYTES.value + 2 * CHUNK_BYTES) };
-  const { directory, log, segments } = scrub;
+  const { directory, wal, segments } = scrub;
   for (const path of scrub.documents.map((name) => join(directory, name)))
     await readDirect(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
   for (const entry of segments.all.toReversed()) yield* asLongAs(() => segments.keeps(entry), batches(scrub, entry));
   const { newest } = scrub.snapshots;
   if (newest !== null) yield* asLongAs(() => scrub.snapshots.newest === newest, chunks(scrub, newest.slot));
-  const { syncedSegment } = log;
-  for (const range of log.blanks) {
-    const isBlank = () => log.syncedSegment === syncedSegment && log.blanks.some(({ name }) => name === range.name);
+  const { syncedSegment } = wal;
+  for (const range of wal.blanks) {
+    const isBlank = () => wal.syncedSegment === syncedSegment && wal.blanks.some(({ name }) => name === range.name);
     yield* asLongAs(isBlank, zeros(scrub, range));
   }
 }
@@ -56,7 +56,7 @@ async function* asLongAs(isUnchanged: () => boolean, steps: Steps): Steps {
 }
 
 async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry): Steps {
-  const path = join(join(scrub.directory, LOG_DIRECTORY), segmentName(segment));
+  const path = join(join(scrub.directory, WAL_DIRECTORY), segmentName(segment));
   for (let offset = 0, most = STEP_BYTES.value; offset < end;) {
     const start = offset;
     const length = Math.min(most, end - start);
@@ -87,10 +87,10 @@ async function* chunks(scrub: Scrub, slot: number): Steps {
 }
 
 async function* zeros(scrub: Scrub, range: BlankRange): Steps {
-  const path = join(join(scrub.directory, LOG_DIRECTORY), range.name);
+  const path = join(join(scrub.directory, WAL_DIRECTORY), range.name);
   for (let at = range.from; at < range.to; at += STEP_BYTES.value) {
     const bytes = await readPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
-    // The log may have grown during the read.
+    // The WAL may have grown during the read.
     if (!isZero(bytes, Math.max(0, range.from - at), bytes.length))
       throw corrupt(path, at, "there is data in space that was never written");
     yield bytes.length;

@@ -10,7 +10,7 @@ import { isMemberName } from "../../paxos/ids.ts";
 export function dataDir(given: Given, name: string): string {
   const data = given.text("data-dir") ?? `${name}.etcd`;
   refuseDirectoryAboveData(data, "--data-dir");
-  // After an import, the start command can still name etcd's old log.
+  // After an import, the start command can still name etcd's old WAL.
   const wal = hasSynodData(data) ? undefined : given.text("wal-dir");
   const found = [data, wal].find((directory) => directory !== undefined && hasEtcdData(directory));
   if (found === undefined) return data;
@@ -18,7 +18,9 @@ export function dataDir(given: Given, name: string): string {
   throw etcdDataError(found, { data, name, address: dialAddress(ownPeerUrls(given, name)), endpoint });
 }
 
-/** etcd starts on its directory under any name, and a new container often has a new one. The cluster knows the first. */
+/**
+ * etcd starts on its directory under any name, and a new container often has a new one. The cluster knows the first.
+ */
 export function keptName(given: Given, name: string, data: string): string {
   const kept = (belongsToCluster(data) ? storedName(data) : null) ?? name;
   if (kept !== name)

@@ -64,7 +64,7 @@ export class EtcdMetrics implements TimingListener {
   readonly #syncs = latencyHistogram(
     this.#registry,
     "etcd_disk_wal_fsync_duration_seconds",
-    "Time of one write to the log, including fdatasync.",
+    "Time of one write to the WAL, including fdatasync.",
   );
   readonly #roundTrips = latencyHistogram(
     this.#registry,

@@ -8,10 +8,10 @@ import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/directory/dire
 
 /** Where the import goes. A directory beside etcd's could be outside of the container's volume. */
 const IMPORTED = "synod";
-const LOG_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
+const WAL_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
 /**
- * Whether this is etcd's data directory, its subdirectory `member`, the directory of its log, or the remains of one.
+ * Whether this is etcd's data directory, its subdirectory `member`, the directory of its WAL, or the remains of one.
  */
 export function hasEtcdData(directory: string): boolean {
   const member = list(join(directory, "member"));
@@ -20,10 +20,12 @@ export function hasEtcdData(directory: string): boolean {
   const has = (subdirectory: string, pattern: RegExp): boolean =>
     list(join(directory, subdirectory))?.some((name) => pattern.test(name)) === true;
   return (
-    has("member", /^(wal|wal\.tmp|snap)$/) ||
+    has("member", /^(wal\.tmp|snap)$/) ||
+    // synod has a `wal` directory too, and its own data directory may be named `member`.
+    (has("member", /^wal$/) && !hasSynodData(join(directory, "member"))) ||
     has("snap", /^db$/) ||
-    has("wal", LOG_OR_SNAPSHOT) ||
-    has("", LOG_OR_SNAPSHOT)
+    has("wal", WAL_OR_SNAPSHOT) ||
+    has("", WAL_OR_SNAPSHOT)
   );
 }
 

@@ -1,4 +1,4 @@
-import type { LogRecord } from "../../paxos/records.ts";
+import type { WalRecord } from "../../paxos/records.ts";
 import type { Role } from "../../paxos/interface.ts";
 import type { SimulatedMember } from "../../simulation/scenario/member.ts";
 import { ballotName, valueName } from "../../simulation/scenario/names.ts";
@@ -96,7 +96,7 @@ function cellsOf({ disk }: SimulatedMember, chosenThrough: number): ReadonlyMap<
   return cells;
 }
 
-function cellIn(record: LogRecord): (Cell & { readonly slot: number }) | null {
+function cellIn(record: WalRecord): (Cell & { readonly slot: number }) | null {
   if (record.type !== "accepted" && record.type !== "learned") return null;
   const ballot = record.type === "accepted" ? ballotName(record.ballot) : null;
   return { slot: record.slot, value: valueName(record.value), ballot, durable: false };

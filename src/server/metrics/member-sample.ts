@@ -28,7 +28,7 @@ export interface SampleSources {
 /** Collects what the metrics report about a member. */
 export function sampleMember(sources: SampleSources): MemberSample {
   const { storage, member, links, configuration, fence } = sources;
-  const { logBytes, segments, bytesSinceSnapshot, snapshotBytes, waitingBytes } = storage.stats();
+  const { walBytes, segments, bytesSinceSnapshot, snapshotBytes, waitingBytes } = storage.stats();
   const { voters, learners } = configuration;
   return {
     version: sources.version,
@@ -51,8 +51,8 @@ export function sampleMember(sources: SampleSources): MemberSample {
     learners: learners.length,
     quorum: voters.length === 0 ? 0 : quorumSize(configuration),
     reachableVoters: reachableVoters(sources),
-    logBytes,
-    logSegments: segments,
+    walBytes,
+    walSegments: segments,
     bytesSinceSnapshot,
     snapshotBytes,
     unsyncedBytes: waitingBytes,

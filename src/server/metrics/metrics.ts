@@ -100,7 +100,7 @@ export class MemberMetrics {
     this.#syncSeconds = latencyHistogram(
       this.registry,
       "synod_sync_duration_seconds",
-      "Time of one write to the log, including fdatasync.",
+      "Time of one write to the WAL, including fdatasync.",
     );
     this.#turnSeconds = latencyHistogram(
       this.registry,
@@ -136,11 +136,11 @@ export class MemberMetrics {
     };
     this.#syncFailures = this.#counter(
       "synod_sync_failures_total",
-      "Failed syncs of the log, including those repaired by writing the records again.",
+      "Failed syncs of the WAL, including those repaired by writing the records again.",
     );
-    this.#writtenRecords = this.#counter("synod_log_records_total", "Records written to the log.");
-    this.#writtenBytes = this.#counter("synod_log_written_bytes_total", "Bytes written to the log.");
-    this.#readBytes = this.#counter("synod_log_read_bytes_total", "Bytes of entries read from the disk for peers.");
+    this.#writtenRecords = this.#counter("synod_wal_records_total", "Records written to the WAL.");
+    this.#writtenBytes = this.#counter("synod_wal_written_bytes_total", "Bytes written to the WAL.");
+    this.#readBytes = this.#counter("synod_wal_read_bytes_total", "Bytes of entries read from the disk for peers.");
     this.#proposals = this.#counter("synod_proposals_total", "Commands the member proposed, by outcome.", "outcome");
     for (const outcome of OUTCOMES) this.#proposals.inc({ outcome }, 0);
     this.#reads = this.#counter(

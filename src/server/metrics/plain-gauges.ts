@@ -64,11 +64,11 @@ export const PLAIN_GAUGES = {
     "synod_state_quota_bytes",
     "The memory that the member's state may take. The smallest quota of all members applies to the cluster.",
   ],
-  logBytes: ["synod_log_bytes", "The size of the log on disk."],
-  logSegments: ["synod_log_segments", "The number of log segments on disk."],
-  bytesSinceSnapshot: ["synod_log_since_snapshot_bytes", "The bytes of log records since the newest snapshot."],
+  walBytes: ["synod_wal_bytes", "The size of the WAL."],
+  walSegments: ["synod_wal_segments", "The number of WAL segments."],
+  bytesSinceSnapshot: ["synod_wal_since_snapshot_bytes", "The bytes of WAL records since the newest snapshot."],
   snapshotBytes: ["synod_snapshot_bytes", "The size of the newest snapshot, or 0 if there is none."],
-  unsyncedBytes: ["synod_unsynced_bytes", "The bytes of log records that wait for the current sync to end."],
+  unsyncedBytes: ["synod_unsynced_bytes", "The bytes of WAL records that wait for the current sync to end."],
   unchosenBytes: ["synod_unchosen_bytes", "The bytes of commands the leader has proposed that are not chosen yet."],
 } as const;
 

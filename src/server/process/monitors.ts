@@ -13,14 +13,14 @@ import type { Gate } from "../gate/gate.ts";
 /** How often a member checks that its data directory is in place. */
 const DIRECTORY_CHECK_MS = 1_000;
 
-/** The log's file stays open when its directory goes. So writes succeed, but the next process would not find them. */
+/** The WAL's file stays open when its directory goes. So writes succeed, but the next process would not find them. */
 export function monitorDirectory(directory: PinnedDirectory): Cancel {
   // A disk that hangs must not collect a check for each second.
   let looking = false;
   const look = async (): Promise<void> => {
     if (looking) return;
     looking = true;
-    // The log itself notices a disk that fails.
+    // The WAL itself notices a disk that fails.
     await directory.check().catch(() => {});
     looking = false;
   };

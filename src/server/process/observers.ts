@@ -66,7 +66,7 @@ export function syncObserver(service: MemberService, log: Logger): SyncObserver 
       service.memberMetrics.syncFailed();
     },
     onSyncRetry: (error) => {
-      log.warn({ err: error }, "a sync of the log failed; writing the same records to a new segment");
+      log.warn({ err: error }, "a sync of the WAL failed; writing the same records to a new segment");
       service.memberMetrics.syncFailed();
     },
     onSync: (sample) => service.memberMetrics.synced(sample),

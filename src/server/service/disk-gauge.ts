@@ -22,8 +22,8 @@ export class DiskGauge {
     this.#measuring = false;
     // Some network file systems report no size.
     if (disk === null || disk.blocks === 0) return;
-    const { logBytes, snapshotBytes } = this.#storage.stats();
+    const { walBytes, snapshotBytes } = this.#storage.stats();
     this.freeBytes = disk.bavail * disk.bsize;
-    this.usableBytes = this.freeBytes + logBytes + snapshotBytes;
+    this.usableBytes = this.freeBytes + walBytes + snapshotBytes;
   }
 }

@@ -471,7 +471,7 @@ export class MemberService<M extends Member = Member> implements Service {
     return this.#storage.bootstrap === null ? "notBootstrapped" : "loading";
   }
 
-  /** Whether this member has yet to restore its snapshot or replay its log (rule 11a, no read before the replay). */
+  /** Whether this member has yet to restore its snapshot or replay its WAL (rule 11a, no read before the replay). */
   get replaying(): boolean {
     return this.fence === null && this.#member === null && this.#storage.bootstrap !== null;
   }

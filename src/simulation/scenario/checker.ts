@@ -3,7 +3,7 @@ import { type Configuration, isMember } from "../../paxos/configuration.ts";
 import type { ChosenEntry } from "../../paxos/interface.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import type { Accept, Accepted, Message, PromiseReply, ValueBytes } from "../../paxos/messages.ts";
-import type { LogRecord, RecoveredState } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState } from "../../paxos/records.ts";
 import { bytesEqual } from "../../paxos/replica-log.ts";
 import { decodeControlValue } from "../../paxos/value.ts";
 import { type ConfigurationInForce, Decisions, isMajority } from "./decisions.ts";
@@ -22,7 +22,7 @@ import { Violation } from "./violation.ts";
 
 export { Violation } from "./violation.ts";
 
-type AcceptedRecord = Extract<LogRecord, { type: "accepted" }>;
+type AcceptedRecord = Extract<WalRecord, { type: "accepted" }>;
 
 /** A member's commitments to others, across all its boots. It must never go back on them. */
 interface Commitment {
@@ -101,7 +101,7 @@ export class Checker {
   }
 
   /** A member appended a record that is not durable yet. Promises never decrease (rule 1, accepting is promising). */
-  recorded(member: number, record: LogRecord): void {
+  recorded(member: number, record: WalRecord): void {
     if (record.type === "chosen") this.#knownChosen.set(member, record.through);
     if (record.type === "campaign") this.#checkMayCampaign(member, record.ballot);
     if (record.type !== "promised" && record.type !== "campaign" && record.type !== "accepted") return;
@@ -190,7 +190,7 @@ export class Checker {
   }
 
   /** A record became durable. If it accepts a value, it counts as this member's vote. */
-  durable(member: number, record: LogRecord): void {
+  durable(member: number, record: WalRecord): void {
     if (record.type !== "accepted") return;
     this.#propose(record.slot, record.ballot, record.value);
     for (const { value } of this.#decisions.vote(member, record)) this.#checkNotFailed(value);

@@ -2,7 +2,7 @@ import { unreachable } from "../../base/codec/assert.ts";
 import type { ChangeFailure, PaxosEvent } from "../../paxos/interface.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import type { ReportedEntry, ValueBytes } from "../../paxos/messages.ts";
-import type { LogRecord, RecoveredState } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState } from "../../paxos/records.ts";
 import type { ChangeView } from "./notes.ts";
 import { ballotName, configurationName, memberNumber, valueName } from "./names.ts";
 import type { Payload } from "./network.ts";
@@ -221,12 +221,12 @@ const CHANGE_FAILURES = {
   noSuccessor: "no other voter could take over",
 } as const satisfies Record<Exclude<ChangeFailure, "unknown">, string>;
 
-/** Describes log records. */
-export function describeRecords(records: readonly LogRecord[]): string {
+/** Describes WAL records. */
+export function describeRecords(records: readonly WalRecord[]): string {
   return records.length === 0 ? "nothing" : records.map(describeRecord).join(", ");
 }
 
-function describeRecord(record: LogRecord): string {
+function describeRecord(record: WalRecord): string {
   switch (record.type) {
     case "promised":
       return `promised ${ballotName(record.ballot)}`;

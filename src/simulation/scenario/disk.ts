@@ -1,7 +1,7 @@
 import { assert } from "../../base/codec/assert.ts";
 import { type Ballot, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Slot } from "../../paxos/ids.ts";
-import type { LogRecord, RecoveredEntry, RecoveredState } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredEntry, RecoveredState } from "../../paxos/records.ts";
 import type { ReplicaSnapshot } from "./replica.ts";
 
 /**
@@ -12,7 +12,7 @@ import type { ReplicaSnapshot } from "./replica.ts";
 export class Disk {
   /** Sync every record at once. If false, only the scenario syncs. */
   automatic = true;
-  #unsynced: LogRecord[] = [];
+  #unsynced: WalRecord[] = [];
   /** Number of the last durable record of this boot. */
   #durable = 0;
   #promised: Ballot = ZERO_BALLOT;
@@ -34,7 +34,7 @@ export class Disk {
     return this.#durable;
   }
 
-  get unsynced(): readonly LogRecord[] {
+  get unsynced(): readonly WalRecord[] {
     return this.#unsynced;
   }
 
@@ -54,21 +54,21 @@ export class Disk {
     return through;
   }
 
-  append(records: readonly LogRecord[], firstRecord: number): void {
+  append(records: readonly WalRecord[], firstRecord: number): void {
     if (records.length === 0) return;
     assert(firstRecord === this.#durable + this.#unsynced.length + 1, "records are numbered without a gap");
     this.#unsynced.push(...records);
   }
 
   /** Makes the oldest `count` records durable and returns them. Default: all. */
-  sync(count = this.#unsynced.length): readonly LogRecord[] {
+  sync(count = this.#unsynced.length): readonly WalRecord[] {
     const synced = this.#takeUnsynced(count);
     for (const record of synced) this.#keep(record);
     this.#durable += synced.length;
     return synced;
   }
 
-  #takeUnsynced(count: number): readonly LogRecord[] {
+  #takeUnsynced(count: number): readonly WalRecord[] {
     if (count < this.#unsynced.length) return this.#unsynced.splice(0, count);
     const all = this.#unsynced;
     this.#unsynced = [];
@@ -101,7 +101,7 @@ export class Disk {
     };
   }
 
-  #keep(record: LogRecord): void {
+  #keep(record: WalRecord): void {
     switch (record.type) {
       case "promised":
         this.#promised = maxBallot(this.#promised, record.ballot);

@@ -1,6 +1,6 @@
 import type { ChangeFailure, ChosenEntry, PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
-import type { LogRecord, RecoveredState } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState } from "../../paxos/records.ts";
 import type { ConfigurationInForce } from "./decisions.ts";
 import type { Envelope } from "./network.ts";
 
@@ -50,8 +50,8 @@ export type Note =
   | { readonly type: "readBegan" | "readEnded"; readonly read: ReadView }
   | { readonly type: "changeBegan" | "changeEnded"; readonly change: ChangeView }
   | { readonly type: "joined"; readonly member: number; readonly bootstrap: ConfigurationInForce }
-  | { readonly type: "synced"; readonly member: number; readonly records: readonly LogRecord[] }
-  | { readonly type: "crashed"; readonly member: number; readonly lost: readonly LogRecord[] }
+  | { readonly type: "synced"; readonly member: number; readonly records: readonly WalRecord[] }
+  | { readonly type: "crashed"; readonly member: number; readonly lost: readonly WalRecord[] }
   | { readonly type: "diskLost"; readonly member: number }
   | { readonly type: "started"; readonly member: number; readonly recovered: RecoveredState }
   | {

@@ -81,6 +81,6 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
       return storage.scrub();
     },
     beginRepair: () => slowly(storage.beginRepair()),
-    rewriteLog: (slot, records) => slowly(storage.rewriteLog(slot, records)),
+    rewriteWal: (slot, records) => slowly(storage.rewriteWal(slot, records)),
   };
 }

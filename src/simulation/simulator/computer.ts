@@ -60,7 +60,7 @@ export interface ComputerOptions<M extends Member = Member> {
   readonly syncMs: (computer: number) => number;
   /** How long any other disk call takes. Usually 0. */
   readonly callMs: (computer: number) => number;
-  /** How long the next load or write of a snapshot, read of the log, or step of a repair takes. Default: no time. */
+  /** How long the next load or write of a snapshot, read of the WAL, or step of a repair takes. Default: no time. */
   readonly jobMs?: (computer: number) => number;
   /** The message codec of a process that starts on this computer now. */
   readonly codec: (computer: number) => PeerCodec;
@@ -427,7 +427,9 @@ export class Computer<M extends Member = Member> {
     return () => this.#whenEnded.delete(task);
   }
 
-  /** Sends a request to the running member. `done` gets its answer, or `noAnswer` after a timeout or the process's end. */
+  /**
+   * Sends a request to the running member. `done` gets its answer, or `noAnswer` after a timeout or the process's end.
+   */
   request<T>(
     timeoutMs: number,
     noAnswer: T,

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { LOG_DIRECTORY } from "../../engine/storage/directory/directory-layout.ts";
+import { WAL_DIRECTORY } from "../../engine/storage/directory/directory-layout.ts";
 import { SECTOR_BYTES, sectorTag } from "../../engine/storage/wal/sector.ts";
 import { isBlankSector } from "../../engine/storage/recovery/unwritten-space.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
@@ -24,11 +24,11 @@ export function damageSomething(disk: SimulatedDisk, random: SeededRandom, inUse
 }
 
 /**
- * Flips a bit in the newest batch of the log. Nothing valid follows it, yet it may have been acknowledged (rule 14,
+ * Flips a bit in the newest batch of the WAL. Nothing valid follows it, yet it may have been acknowledged (rule 14,
  * corrupt disk).
  */
 function flipInLastBatch(disk: SimulatedDisk, random: SeededRandom): boolean {
-  const files = disk.paths().filter(isLogFile);
+  const files = disk.paths().filter(isWalFile);
   const newest = Math.max(0, ...files.map((path) => highestTag(disk.contents(path))));
   const path = files.find((file) => newest > 0 && highestTag(disk.contents(file)) === newest);
   if (path === undefined) return false;
@@ -48,11 +48,11 @@ export function flipBit(disk: SimulatedDisk, pattern: RegExp, random: SeededRand
   return path;
 }
 
-/** Zeroes the last few batches of the log, as if they had never been written. */
-export function zeroEndOfLog(disk: SimulatedDisk, random: SeededRandom): void {
+/** Zeroes the last few batches of the WAL, as if they had never been written. */
+export function zeroEndOfWal(disk: SimulatedDisk, random: SeededRandom): void {
   const files = disk
     .paths()
-    .filter(isLogFile)
+    .filter(isWalFile)
     .map((path) => ({ path, bytes: disk.contents(path) }));
   const kept = Math.max(...files.map(({ bytes }) => highestTag(bytes))) - random.integer(1, 30);
   for (const { path, bytes } of files)
@@ -60,7 +60,7 @@ export function zeroEndOfLog(disk: SimulatedDisk, random: SeededRandom): void {
       if (tagAt(bytes, at) > Math.max(kept, 0)) disk.damage(path, new Uint8Array(SECTOR_BYTES), at);
 }
 
-/** Picks an offset in a file. Usually one with data, because log files consist largely of zeros. */
+/** Picks an offset in a file. Usually one with data, because WAL files consist largely of zeros. */
 function drawUsed(bytes: Uint8Array, random: SeededRandom): number {
   const at = random.below(bytes.length);
   if (random.chance(0.2)) return at;
@@ -84,22 +84,22 @@ function flip(disk: SimulatedDisk, path: string, at: number, bit: number): void 
 }
 
 /**
- * Whether the sector belongs to the newest batch of the log, which no end marker covers yet. Zeros there look exactly
+ * Whether the sector belongs to the newest batch of the WAL, which no end marker covers yet. Zeros there look exactly
  * like a write that never happened. Nothing else on the disk could reveal the loss, so the disk is assumed not to lose
  * a sector that it reported as synced (rule 14, corrupt disk).
  */
 function isOfLastBatch(disk: SimulatedDisk, path: string, at: number): boolean {
   const tag = tagAt(disk.contents(path), at);
-  if (tag === 0 || !isLogFile(path)) return false;
+  if (tag === 0 || !isWalFile(path)) return false;
   const tags = disk
     .paths()
-    .filter(isLogFile)
+    .filter(isWalFile)
     .map((file) => highestTag(disk.contents(file)));
   return tag === Math.max(...tags);
 }
 
-function isLogFile(path: string): boolean {
-  return dirname(path).endsWith(`/${LOG_DIRECTORY}`);
+function isWalFile(path: string): boolean {
+  return dirname(path).endsWith(`/${WAL_DIRECTORY}`);
 }
 
 /** Tags count up from the start of a segment. Earlier damage to unused space can look like a tag, but does not fit. */

@@ -106,7 +106,7 @@ export class Faults {
   }
 
   /**
-   * How long a job takes now: the load or write of a snapshot, a read of the log in a replay, or a step of a repair.
+   * How long a job takes now: the load or write of a snapshot, a read of the WAL in a replay, or a step of a repair.
    * Every load of a peer's snapshot is slow. Most other jobs stay fast, or no member would get as far as a load.
    */
   jobMs(number: number): number {

@@ -6,7 +6,7 @@ import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import type { ConfigurationInForce } from "../scenario/decisions.ts";
 import type { Limits, PaxosEvent } from "../../paxos/interface.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
 import { Checker, Violation } from "../scenario/checker.ts";
 import { describeEvent } from "../scenario/describe.ts";
 import { Disk } from "../scenario/disk.ts";
@@ -137,7 +137,7 @@ export class SafetyChecker {
     this.#checker.recovered(computer, recovered);
     this.#checkKept(computer, recovered);
     const disk = new Disk();
-    const records: LogRecord[] = [
+    const records: WalRecord[] = [
       { type: "promised", ballot: maxBallot(recovered.promised, recovered.snapshot?.promised ?? ZERO_BALLOT) },
     ];
     if (recovered.ownRound > 0)
@@ -176,7 +176,7 @@ export class SafetyChecker {
     }
   }
 
-  recorded(computer: number, records: readonly LogRecord[]): void {
+  recorded(computer: number, records: readonly WalRecord[]): void {
     const computerRecord = this.#of(computer);
     for (const record of records) {
       this.#count("record", record.type);

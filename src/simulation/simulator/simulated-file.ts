@@ -46,7 +46,7 @@ class Growing {
   #hold(length: number): void {
     this.growTo(length);
     if (length <= this.#bytes.length) return;
-    // A log segment has its full length before anything is written to it.
+    // A WAL segment has its full length before anything is written to it.
     const expected = Math.min(this.#length, MAX_EXPECTED);
     const larger = new Uint8Array(Math.max(length, 2 * this.#bytes.length, expected));
     larger.set(this.#bytes);

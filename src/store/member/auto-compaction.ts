@@ -10,7 +10,7 @@ export type Retention = { readonly ms: number } | { readonly revisions: number }
 export interface HistoryOptions {
   /** How much history is kept. Default: an hour. */
   readonly retention?: Retention | undefined;
-  /** The space for this member's log and snapshots. Default: no limit. */
+  /** The space for this member's WAL and snapshots. Default: no limit. */
   readonly disk?: { readonly usableBytes: number } | undefined;
   /** This member has compacted to `revision`, although the retention asks for more. */
   readonly retentionCut?: (revision: number, lack: "memory" | "disk space") => void;

@@ -42,7 +42,7 @@ it("bounds the log and its memory while the archive is absent, and then shows a 
       const revision = await site.write(MIB);
       if (write === 250) lost = revision;
       if (write % 20 !== 0) continue;
-      const logBytes = await metric(url, "synod_log_bytes");
+      const logBytes = await metric(url, "synod_wal_bytes");
       expect(logBytes - 2 * (await metric(url, "synod_snapshot_bytes"))).toBeLessThan(128 * MIB);
     }
     await site.until(({ error }) => error?.startsWith("SYNOD_ERR_DISK"));

@@ -20,17 +20,17 @@ const PLAN: RecoveryPlan = {
   missing: [],
   fence: null,
   damage: [],
-  logDamaged: false,
+  walDamaged: false,
 };
 
 it.each<[Partial<RecoveryPlan>, number | undefined, string[]]>([
   [{}, undefined, []],
   [
-    { fence: { kind: "corrupt", reason: "1.log" }, damage: ["1.log", "2.log"] },
+    { fence: { kind: "corrupt", reason: "1.wal" }, damage: ["1.wal", "2.wal"] },
     undefined,
-    ["fenced", "damaged: 2.log"],
+    ["fenced", "damaged: 2.wal"],
   ],
-  [{ logDamaged: true }, undefined, ["intact parts"]],
+  [{ walDamaged: true }, undefined, ["intact parts"]],
   [{ knownChosen: slot(8) }, undefined, ["Slots 9 to 9"]],
   [{ missing: [slot(4)] }, undefined, ["starting with 4"]],
   [{ archived: true }, undefined, ["Add --archive"]],

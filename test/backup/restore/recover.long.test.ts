@@ -7,7 +7,7 @@ import { type RecoverOptions, type RecoveryPlan, recoverDirectory } from "../../
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import type { LogRecord } from "../../../src/paxos/records.ts";
+import type { WalRecord } from "../../../src/paxos/records.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
@@ -42,7 +42,7 @@ function open(fileSystem: FileSystem, path: string, recorder = new Recorder()): 
   });
 }
 
-const accepted = (at: number, key: string): LogRecord => ({
+const accepted = (at: number, key: string): WalRecord => ({
   type: "accepted",
   slot: slot(at),
   ballot: ballot(3),
@@ -156,7 +156,7 @@ describe("recovering a member's directory", () => {
         member: "a",
         fence: null,
         damage: [],
-        logDamaged: false,
+        walDamaged: false,
         cluster: "e".repeat(32),
         others: MEMBERS,
         slot: 7,
@@ -178,7 +178,7 @@ describe("recovering a member's directory", () => {
     expect((await readdir(join(directory, "replaced-aaaaaaaa"))).sort()).toEqual([
       "bootstrap.json",
       "identity.json",
-      "log",
+      "wal",
       "progress.json",
       "snapshots",
     ]);

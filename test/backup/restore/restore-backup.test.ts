@@ -88,7 +88,7 @@ it.each(["new", "waited in"])(
 it.each([
   ["member", true],
   ["member/snap/db", false],
-  ["log/notes", false],
+  ["wal/notes", false],
   ["snapshots/1.snap", false],
   ["fenced.json", false],
   ["forked.json", false],

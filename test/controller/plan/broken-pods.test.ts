@@ -30,5 +30,5 @@ it("a pod whose volume has turned read-only is replaced, even without a majority
   };
   expect(planFor(readOnly, 300_000)).toEqual(["deletePod demo-1"]);
   expect(planFor(readOnly, 299_000)).toEqual([]);
-  expect(planFor("SYNOD_ERR_NO_SPACE: no space for a new log segment", 300_000)).toEqual([]);
+  expect(planFor("SYNOD_ERR_NO_SPACE: no space for a new WAL segment", 300_000)).toEqual([]);
 });

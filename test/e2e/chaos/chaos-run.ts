@@ -9,7 +9,7 @@ import type { FaultRow } from "./report.ts";
 import { runFault } from "./run-fault.ts";
 
 const MEMBERS = 3;
-/** Little more than a member's log and snapshots need, so that a volume fills quickly. */
+/** Little more than a member's WAL and snapshots need, so that a volume fills quickly. */
 const VOLUME_SIZE = "192Mi";
 const START_BOUND_MS = 120_000;
 

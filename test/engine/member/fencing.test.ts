@@ -63,7 +63,7 @@ describe("a running member", () => {
   });
 });
 
-describe("a member that cannot read its log for a peer", () => {
+describe("a member that cannot read its WAL for a peer", () => {
   async function failsToRead(reason: Error): Promise<{ lone: LoneMember; snapshots: number[] }> {
     const snapshots: number[] = [];
     const storage: Partial<Storage> = {
@@ -84,7 +84,7 @@ describe("a member that cannot read its log for a peer", () => {
   }
 
   it("writes a new snapshot if the log is damaged", async () => {
-    const { lone, snapshots } = await failsToRead(corrupt("3.log", 512, "wrong"));
+    const { lone, snapshots } = await failsToRead(corrupt("3.wal", 512, "wrong"));
     expect([lone.fences, snapshots]).toEqual([[], [1]]);
   });
 

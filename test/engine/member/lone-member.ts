@@ -8,7 +8,7 @@ import {
 } from "../../../src/engine/member/peers/peer-messages.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import type { LogRecord } from "../../../src/paxos/records.ts";
+import type { WalRecord } from "../../../src/paxos/records.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
@@ -28,7 +28,7 @@ const BOOTSTRAP = {
   configurationSlot: slot(0),
 };
 const STATS: StorageStats = {
-  logBytes: 0,
+  walBytes: 0,
   segments: 1,
   records: 41,
   bytesSinceSnapshot: 0,
@@ -46,7 +46,7 @@ const STATS: StorageStats = {
  */
 export class LoneMember {
   readonly member: StoreMember;
-  readonly records: LogRecord[] = [];
+  readonly records: WalRecord[] = [];
   readonly sent: PeerMessage[] = [];
   asksForRestart = false;
   readonly fences: Fence[] = [];
@@ -132,7 +132,7 @@ export class LoneMember {
       progress: { peers: null, save: async () => {} },
       scrub: async function* () {},
       beginRepair: async () => {},
-      rewriteLog: async () => {},
+      rewriteWal: async () => {},
       stats: () => this.stats,
       close: async () => {},
       ...over,

@@ -4,7 +4,7 @@ import { ByteReader, DecodeError } from "../../../src/base/codec/byte-reader.ts"
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { memberId, slot } from "../../../src/paxos/ids.ts";
-import type { LogRecord } from "../../../src/paxos/records.ts";
+import type { WalRecord } from "../../../src/paxos/records.ts";
 import { type Batch, encodeBatch, readBatch } from "../../../src/engine/storage/wal/batch-codec.ts";
 import { readRecord, recordBytesBound, writeRecord } from "../../../src/engine/storage/wal/record-codec.ts";
 import { isZero } from "../../../src/engine/storage/wal/sector.ts";
@@ -17,7 +17,7 @@ const anyMemberId = fc
   .map((bytes) => memberId(Buffer.from(bytes).toString("hex")));
 const anyBallot = fc.record({ round: anyNumber, memberId: anyMemberId });
 const anySlot = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }).map(slot);
-const anyRecord: fc.Arbitrary<LogRecord> = fc.oneof(
+const anyRecord: fc.Arbitrary<WalRecord> = fc.oneof(
   fc.record({ type: fc.constant("promised" as const), ballot: anyBallot }),
   fc.record({ type: fc.constant("campaign" as const), ballot: anyBallot }),
   fc.record({ type: fc.constant("accepted" as const), slot: anySlot, ballot: anyBallot, value: fc.uint8Array() }),
@@ -113,9 +113,9 @@ const original = (async () => {
 it.each([
   "identity.json",
   "bootstrap.json",
-  "log/0000000001.log",
-  "log/0000000002.log",
-  "log/0000000009.log",
+  "wal/0000000001.wal",
+  "wal/0000000002.wal",
+  "wal/0000000009.wal",
   "snapshots/2.snap",
   "snapshots/3.snap",
 ])("opens a directory with arbitrary bytes in %s, or reports it as corrupt", async (name) => {

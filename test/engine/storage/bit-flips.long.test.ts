@@ -119,7 +119,7 @@ describe("the data directory of a real member", () => {
     const total = [...original.values()].reduce((sum, bytes) => sum + bytes.length, 0);
     expect(total).toBeGreaterThanOrEqual(MIN_DIRECTORY_BYTES);
     expect(paths.filter((path) => path.endsWith(".snap"))).toHaveLength(1);
-    expect(paths.filter((path) => path.endsWith(".log")).length).toBeGreaterThan(3);
+    expect(paths.filter((path) => path.endsWith(".wal")).length).toBeGreaterThan(3);
   });
 
   it.each(SHARES)("yields correct data or is reported as corrupt, whichever byte is flipped (%i)", async (share) => {

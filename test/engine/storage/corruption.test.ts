@@ -15,7 +15,7 @@ import {
 import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 const SECTOR = 512;
-const LOG = `${DIRECTORY}/log/0000000001.log`;
+const WAL = `${DIRECTORY}/wal/0000000001.wal`;
 
 async function errorOf(disk: SimulatedDisk): Promise<SynodError | null> {
   try {
@@ -34,8 +34,8 @@ function flip(disk: SimulatedDisk, path: string, at: number, mask = 1): void {
 }
 
 function zeroSector(disk: SimulatedDisk, sector: number): void {
-  const bytes = disk.contents(LOG);
-  disk.plant(LOG, bytes.fill(0, sector * SECTOR, (sector + 1) * SECTOR));
+  const bytes = disk.contents(WAL);
+  disk.plant(WAL, bytes.fill(0, sector * SECTOR, (sector + 1) * SECTOR));
 }
 
 /**
@@ -52,17 +52,17 @@ async function twoBatches(confirmed: boolean): Promise<SimulatedDisk> {
   return disk;
 }
 
-describe("a damaged log", () => {
+describe("a damaged WAL", () => {
   it("is corrupt when a bit of a confirmed batch is flipped, and the error says where", async () => {
     const disk = await twoBatches(true);
-    flip(disk, LOG, SECTOR + 70);
-    expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { file: LOG, offset: SECTOR } });
+    flip(disk, WAL, SECTOR + 70);
+    expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { file: WAL, offset: SECTOR } });
   });
 
   it("is corrupt when a bit of the last batch is flipped, even if nothing follows it", async () => {
     for (const at of [2 * SECTOR + 10, 3 * SECTOR + 10, 4 * SECTOR + 200, 4 * SECTOR + 509]) {
       const disk = await twoBatches(false);
-      flip(disk, LOG, at);
+      flip(disk, WAL, at);
       expect((await errorOf(disk))?.code, `byte ${at}`).toBe("SYNOD_ERR_CORRUPT");
     }
   });
@@ -87,7 +87,7 @@ describe("a damaged log", () => {
     await boot.keep(accepted(3, 1, "three"));
     await boot.keep(accepted(4, 1, "four"));
     disk.losePower(0);
-    const newest = disk.paths().findLast((path) => path.endsWith(".log") && disk.contents(path).some(Boolean)) ?? "";
+    const newest = disk.paths().findLast((path) => path.endsWith(".wal") && disk.contents(path).some(Boolean)) ?? "";
     disk.plant(newest, disk.contents(newest).fill(0, 0, sectors * SECTOR));
     expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { file: newest } });
   });
@@ -100,33 +100,33 @@ describe("a damaged log", () => {
 
   it("is corrupt when a batch is in the place of another (misdirected write)", async () => {
     const disk = await twoBatches(true);
-    const bytes = disk.contents(LOG);
+    const bytes = disk.contents(WAL);
     bytes.copyWithin(2 * SECTOR, SECTOR, 2 * SECTOR);
-    disk.plant(LOG, bytes);
+    disk.plant(WAL, bytes);
     expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 
   it("is corrupt when it comes from another member", async () => {
     const [ours, other] = [await twoBatches(true), await twoBatches(true)];
-    ours.plant(LOG, other.contents(LOG));
+    ours.plant(WAL, other.contents(WAL));
     expect((await errorOf(ours))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 
   it("stays fenced even if a later start reads valid data", async () => {
     const disk = await twoBatches(true);
-    flip(disk, LOG, SECTOR + 70);
+    flip(disk, WAL, SECTOR + 70);
     expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_CORRUPT");
-    flip(disk, LOG, SECTOR + 70);
+    flip(disk, WAL, SECTOR + 70);
     expect(await errorOf(disk)).toMatchObject({
       code: "SYNOD_ERR_FENCED",
-      message: expect.stringContaining(LOG),
+      message: expect.stringContaining(WAL),
       details: { kind: "corrupt" },
     });
   });
 
   it("is corrupt when the file was truncated", async () => {
     const disk = await twoBatches(true);
-    disk.plant(LOG, disk.contents(LOG).subarray(0, 5 * SECTOR));
+    disk.plant(WAL, disk.contents(WAL).subarray(0, 5 * SECTOR));
     expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 });
@@ -145,7 +145,7 @@ describe("a torn write", () => {
     const before = disk.clone();
     await boot.keep(accepted(2, 1, "two"));
     disk.losePower(0);
-    expect(disk.contents(LOG)).not.toEqual(before.contents(LOG));
+    expect(disk.contents(WAL)).not.toEqual(before.contents(WAL));
     zeroSector(disk, 2);
     expect(disk.paths().map((path) => disk.contents(path))).toEqual(
       before.paths().map((path) => before.contents(path)),
@@ -154,12 +154,12 @@ describe("a torn write", () => {
 
   it("stays discarded even if its missing sector appears later", async () => {
     const disk = await twoBatches(false);
-    const whole = disk.contents(LOG);
+    const whole = disk.contents(WAL);
     zeroSector(disk, 3);
     const boot = await Boot.start(disk);
     await boot.keep(promised(9));
     disk.losePower(0);
-    disk.plant(LOG, whole);
+    disk.plant(WAL, whole);
     expect(entriesOf((await Boot.start(disk)).recovered)).toEqual(["1:1:one"]);
   });
 });
@@ -212,7 +212,7 @@ describe("a directory that lost a file", () => {
   it.each([
     ["identity.json", "SYNOD_ERR_CORRUPT"],
     ["bootstrap.json", "SYNOD_ERR_CORRUPT"],
-    ["log/0000000002.log", "SYNOD_ERR_CORRUPT"],
+    ["wal/0000000002.wal", "SYNOD_ERR_CORRUPT"],
     ["snapshots/20.snap", "SYNOD_ERR_CORRUPT"],
   ])("is corrupt without %s", async (name, code) => {
     const disk = new SimulatedDisk();
@@ -222,7 +222,7 @@ describe("a directory that lost a file", () => {
     await boot.keep(accepted(33, 1, new Uint8Array(7000)));
     await boot.storage.close();
     const damaged = new SimulatedDisk();
-    const lost = name === "log/0000000002.log" ? "log/0000000004.log" : name;
+    const lost = name === "wal/0000000002.wal" ? "wal/0000000004.wal" : name;
     expect(disk.paths()).toContain(`${DIRECTORY}/${lost}`);
     for (const path of disk.paths()) if (path !== `${DIRECTORY}/${lost}`) damaged.plant(path, disk.contents(path));
     expect((await errorOf(damaged))?.code).toBe(code);
@@ -236,7 +236,7 @@ describe("a directory that lost a file", () => {
     for (const at of [3, 4, 5]) await boot.keep(accepted(at, 1, new Uint8Array(7000)), chosen(at));
     await boot.storage.close();
     const damaged = new SimulatedDisk();
-    const oldest = disk.paths().find((path) => path.endsWith(".log"));
+    const oldest = disk.paths().find((path) => path.endsWith(".wal"));
     for (const path of disk.paths()) if (path !== oldest) damaged.plant(path, disk.contents(path));
     expect(await errorOf(damaged)).toMatchObject({
       code: "SYNOD_ERR_CORRUPT",
@@ -245,18 +245,18 @@ describe("a directory that lost a file", () => {
     expect(await errorOf(disk)).toBeNull();
   });
 
-  it("is corrupt without any log, if the member was bootstrapped", async () => {
+  it("is corrupt without any WAL, if the member was bootstrapped", async () => {
     const disk = await smallDirectory();
     const damaged = new SimulatedDisk();
     for (const path of disk.paths())
-      if (!path.endsWith(".log") && !path.endsWith(".snap")) damaged.plant(path, disk.contents(path));
+      if (!path.endsWith(".wal") && !path.endsWith(".snap")) damaged.plant(path, disk.contents(path));
     expect((await errorOf(damaged))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 });
 
 it("reports a disk error during the start as SYNOD_ERR_DISK, and unlocks the directory", async () => {
   const disk = await smallDirectory();
-  disk.fail = ({ kind, path }: Operation) => kind === "datasync" && path.endsWith(".log");
+  disk.fail = ({ kind, path }: Operation) => kind === "datasync" && path.endsWith(".wal");
   expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_DISK");
   disk.fail = () => false;
   expect(await errorOf(disk)).toBeNull();

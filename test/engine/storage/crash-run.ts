@@ -1,7 +1,7 @@
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
-import type { LogRecord, RecoveredEntry, RecoveredState } from "../../../src/paxos/records.ts";
-import { entrySlot, LogSummary } from "../../../src/engine/storage/wal/wal-summary.ts";
+import type { WalRecord, RecoveredEntry, RecoveredState } from "../../../src/paxos/records.ts";
+import { entrySlot, WalSummary } from "../../../src/engine/storage/wal/wal-summary.ts";
 import { accepted, campaign, chosen, BOOTSTRAP, learned, Boot, promised, snapshotHandle } from "./fixtures.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
@@ -11,7 +11,7 @@ const BOOTS = 4;
 /** The operations of a run and their results. They determine what each later start must find. */
 class Expectation {
   /** All records appended in all boots. A start must find the first `durable` ones, and may find more, in order. */
-  history: LogRecord[] = [];
+  history: WalRecord[] = [];
   durable = 0;
   /** The newest snapshot that was completed, and the newest that was started. */
   snapshotCompleted = 0;
@@ -22,7 +22,7 @@ class Expectation {
   /**
    * Adds a record to the history and returns it. As in a real member, only slots that it holds are recorded as chosen.
    */
-  append(record: LogRecord): LogRecord {
+  append(record: WalRecord): WalRecord {
     if (record.type === "chosen") record = chosen(Math.min(record.through, this.#heldThrough()));
     this.history.push(record);
     return record;
@@ -53,8 +53,8 @@ class Expectation {
   }
 }
 
-function stateAfter(records: readonly LogRecord[], { snapshot }: RecoveredState): RecoveredState {
-  const summary = new LogSummary();
+function stateAfter(records: readonly WalRecord[], { snapshot }: RecoveredState): RecoveredState {
+  const summary = new WalSummary();
   const entries = new Map<number, RecoveredEntry>();
   for (const record of records) {
     summary.note(record);
@@ -107,7 +107,7 @@ export async function crashRun(seed: number, ignoreSync?: (operation: Operation)
       ? new Promise<void>(() => {})
       : disk.crashAfter(random.integer(1, random.chance(0.3) ? 40 : 300));
     const failing = !last && random.chance(0.3);
-    disk.fail = ({ kind, path }) => failing && kind === "datasync" && path.endsWith(".log") && random.chance(0.04);
+    disk.fail = ({ kind, path }) => failing && kind === "datasync" && path.endsWith(".wal") && random.chance(0.04);
     const alive = { now: true };
     const problem = await Promise.race([bootOnce(disk, random, expectation, last, alive), crashed.then(() => null)]);
     alive.now = false;
@@ -194,7 +194,7 @@ async function act(boot: Boot, random: SeededRandom, expectation: Expectation): 
   }
 }
 
-function someRecord(random: SeededRandom, snapshot: number): LogRecord {
+function someRecord(random: SeededRandom, snapshot: number): WalRecord {
   const slot = snapshot + random.integer(1, 12);
   const round = random.integer(1, 1000);
   switch (random.integer(0, 6)) {

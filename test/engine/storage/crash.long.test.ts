@@ -10,18 +10,18 @@ it(`recovers every durable record after a kill or a power loss at any moment (${
 
 describe("the crash test detects a missing sync:", () => {
   const missing: readonly (readonly [string, (operation: Operation, nth: (key: string) => number) => boolean])[] = [
-    ["of a log file", ({ kind, path }) => kind === "datasync" && path.endsWith(".log")],
+    ["of a WAL file", ({ kind, path }) => kind === "datasync" && path.endsWith(".wal")],
     [
       "of a new segment's zeros",
-      ({ kind, path }, nth) => kind === "datasync" && path.endsWith(".log") && nth(path) === 1,
+      ({ kind, path }, nth) => kind === "datasync" && path.endsWith(".wal") && nth(path) === 1,
     ],
     [
       "of a segment's first batch",
-      ({ kind, path }, nth) => kind === "datasync" && path.endsWith(".log") && nth(path) === 2,
+      ({ kind, path }, nth) => kind === "datasync" && path.endsWith(".wal") && nth(path) === 2,
     ],
     [
-      "of the log directory after a segment was created",
-      ({ kind, path }) => kind === "syncDirectory" && path.endsWith("/log"),
+      "of the WAL directory after a segment was created",
+      ({ kind, path }) => kind === "syncDirectory" && path.endsWith("/wal"),
     ],
     ["of a snapshot file", ({ kind, path }) => kind === "datasync" && path.endsWith(".snap.tmp")],
     [

@@ -24,7 +24,7 @@ export const KINDS = Object.keys(DAMAGES) as (keyof typeof DAMAGES)[];
 
 /** The segments that hold batches, oldest first. */
 export function usedSegments(disk: SimulatedDisk): string[] {
-  return disk.paths().filter((path) => path.endsWith(".log") && disk.contents(path).some(Boolean));
+  return disk.paths().filter((path) => path.endsWith(".wal") && disk.contents(path).some(Boolean));
 }
 
 /** Every file of a data directory, by its role. */
@@ -36,7 +36,7 @@ export const FILES = {
   "oldest segment": (disk) => usedSegments(disk)[0] as string,
   "middle segment": (disk) => usedSegments(disk)[1] as string,
   "newest segment": (disk) => usedSegments(disk).at(-1) as string,
-  "next segment": (disk) => ending(disk, ".log"),
+  "next segment": (disk) => ending(disk, ".wal"),
   reserve: (disk) => ending(disk, "reserve"),
 } satisfies Record<string, (disk: SimulatedDisk) => string>;
 

@@ -1,6 +1,6 @@
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import { memberId, slot } from "../../../src/paxos/ids.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../src/paxos/records.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../../src/paxos/records.ts";
 import type { BootstrapRecord, Storage, StorageListener } from "../../../src/engine/storage/interface.ts";
 import { openStorage, type StorageOptions } from "../../../src/engine/storage/open.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -20,16 +20,16 @@ export const BOOTSTRAP: BootstrapRecord = {
 
 export const ballot = (round: number): Ballot => ({ round, memberId: A });
 export const text = (value: string): Uint8Array => new TextEncoder().encode(value);
-export const promised = (round: number): LogRecord => ({ type: "promised", ballot: ballot(round) });
-export const campaign = (round: number): LogRecord => ({ type: "campaign", ballot: ballot(round) });
-export const chosen = (through: number): LogRecord => ({ type: "chosen", through: slot(through) });
-export const accepted = (at: number, round: number, value: Uint8Array | string): LogRecord => ({
+export const promised = (round: number): WalRecord => ({ type: "promised", ballot: ballot(round) });
+export const campaign = (round: number): WalRecord => ({ type: "campaign", ballot: ballot(round) });
+export const chosen = (through: number): WalRecord => ({ type: "chosen", through: slot(through) });
+export const accepted = (at: number, round: number, value: Uint8Array | string): WalRecord => ({
   type: "accepted",
   slot: slot(at),
   ballot: ballot(round),
   value: typeof value === "string" ? text(value) : value,
 });
-export const learned = (at: number, value: string): LogRecord => ({
+export const learned = (at: number, value: string): WalRecord => ({
   type: "learned",
   slot: slot(at),
   value: text(value),
@@ -134,18 +134,18 @@ export class Boot {
   }
 
   /** Appends without waiting. Returns the number of the last record. */
-  append(...records: LogRecord[]): number {
+  append(...records: WalRecord[]): number {
     this.storage.append(records, this.#next);
     this.#next += records.length;
     return this.#next - 1;
   }
 
   /** Appends and waits until all records are durable. */
-  async keep(...records: LogRecord[]): Promise<void> {
+  async keep(...records: WalRecord[]): Promise<void> {
     await this.recorder.reached(this.append(...records));
   }
 
-  /** Lets the log go idle, so that it writes the empty batch that confirms the last sync. */
+  /** Lets the WAL go idle, so that it writes the empty batch that confirms the last sync. */
   async idle(): Promise<void> {
     const syncs = this.storage.stats().syncs;
     if (this.clock.pending === 0) return;

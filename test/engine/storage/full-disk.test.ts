@@ -5,7 +5,7 @@ import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.
 import { accepted, entriesOf, DIRECTORY, Boot, promised, snapshotHandle, stream } from "./fixtures.ts";
 
 const SEGMENT = 8192;
-const RESERVE = `${DIRECTORY}/log/reserve`;
+const RESERVE = `${DIRECTORY}/wal/reserve`;
 const filler = (at: number) => accepted(at, 1, new Uint8Array(1_500).fill(at));
 
 /** Lets background tasks run until they all wait for something. */
@@ -33,7 +33,7 @@ async function fill(boot: Boot): Promise<number> {
 }
 
 describe("a full disk", () => {
-  it("is reported when no new segment can be allocated, and the log still accepts records", async () => {
+  it("is reported when no new segment can be allocated, and the WAL still accepts records", async () => {
     const { boot } = await startOnSmallDisk();
     expect(boot.recorder.space).toEqual([]);
     const count = await fill(boot);
@@ -66,7 +66,7 @@ describe("a full disk", () => {
   it("keeps the records in the reserve through a power loss", async () => {
     const disk = new SimulatedDisk();
     const boot = await Boot.start(disk);
-    const reserve = `${DIRECTORY}/log/reserve`;
+    const reserve = `${DIRECTORY}/wal/reserve`;
     await boot.keep(accepted(1, 1, "first"));
     // The simulated disk needs no timers, so it has allocated the reserve by the next turn of the event loop.
     await new Promise((resolve) => setImmediate(resolve));
@@ -127,7 +127,7 @@ describe("a full disk", () => {
     expect((await Boot.start(disk)).recovered.promised.round).toBe(7);
   });
 
-  it("lets a member restart any number of times while a snapshot covers its log", async () => {
+  it("lets a member restart any number of times while a snapshot covers its WAL", async () => {
     const { disk, boot } = await startOnSmallDisk();
     const count = await fill(boot);
     disk.capacityBytes += 1_000;
@@ -152,12 +152,12 @@ describe("a full disk", () => {
     expect(next.storage.stats().full).toBe(false);
   });
 
-  it("gets space from segments that a snapshot covers as soon as the log opens a new one", async () => {
+  it("gets space from segments that a snapshot covers as soon as the WAL opens a new one", async () => {
     const { disk, boot } = await startOnSmallDisk();
     for (const at of [1, 2, 3]) await boot.keep(filler(at));
     disk.capacityBytes += 1_000;
     await boot.storage.writeSnapshot(snapshotHandle(3), stream(new Uint8Array(10)));
-    const first = `${DIRECTORY}/log/0000000001.log`;
+    const first = `${DIRECTORY}/wal/0000000001.wal`;
     expect(disk.paths()).toContain(first);
     for (let round = 2; disk.paths().includes(first); round++) {
       expect(round).toBeLessThan(40);

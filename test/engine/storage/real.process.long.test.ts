@@ -103,8 +103,8 @@ describe.each(["real", "volatile"])("a process on the %s file system", (kind) =>
 
 describe("on the volatile file system a SIGKILL reveals a missing sync:", () => {
   it.each([
-    ["of the log", "datasync:.log"],
-    ["of the log directory", "syncDirectory:/log"],
+    ["of the WAL", "datasync:.wal"],
+    ["of the WAL directory", "syncDirectory:/wal"],
     ["of a snapshot", "datasync:.snap.tmp"],
     ["of the snapshots directory", "syncDirectory:/snapshots"],
     ["of the identity", "datasync:identity.json.tmp"],

@@ -15,7 +15,7 @@ async function running() {
   await boot.keep(accepted(1, 1, "one"));
   await boot.storage.progress.save();
   await boot.keep(accepted(2, 1, "two"));
-  return { disk, storage: boot.storage, log: FILES["newest segment"](disk) };
+  return { disk, storage: boot.storage, wal: FILES["newest segment"](disk) };
 }
 
 async function restart(disk: SimulatedDisk): Promise<string[]> {
@@ -27,16 +27,16 @@ describe("the sync watermark", () => {
   it.each([
     ["a clean stop", 2],
     ["a crash", 1],
-  ])("shows that the end of the log was zeroed after %s", async (end, sector) => {
-    const { disk, storage, log } = await running();
+  ])("shows that the end of the WAL was zeroed after %s", async (end, sector) => {
+    const { disk, storage, wal } = await running();
     if (end === "a clean stop") await storage.close();
-    disk.damage(log, new Uint8Array(4 * SECTOR), sector * SECTOR);
+    disk.damage(wal, new Uint8Array(4 * SECTOR), sector * SECTOR);
     await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
   });
 
   it("excuses no damage above it", async () => {
-    const { disk, log } = await running();
-    disk.damage(log, new Uint8Array(SECTOR).fill(0xa5), 2 * SECTOR);
+    const { disk, wal } = await running();
+    disk.damage(wal, new Uint8Array(SECTOR).fill(0xa5), 2 * SECTOR);
     await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
   });
 
@@ -128,7 +128,7 @@ it.each(["stop", "kill", "losePower"] as const)(
   },
 );
 
-it("a scrub finds nothing while the log grows, with batches larger than a step, and snapshots delete segments", async () => {
+it("a scrub finds nothing while the WAL grows, with batches larger than a step, and snapshots delete segments", async () => {
   const boot = await Boot.start(new SimulatedDisk());
   const work = { done: false, scrubs: 0 };
   const scrubbing = (async () => {
@@ -166,13 +166,13 @@ it("a start syncs every segment that it keeps", async () => {
   }
 });
 
-it("a voter that has lost its log and its bootstrap record does not start empty under its old id", async () => {
+it("a voter that has lost its WAL and its bootstrap record does not start empty under its old id", async () => {
   const { disk } = await running();
-  for (const path of disk.paths()) if (/\.log$|bootstrap/.test(path)) await DAMAGES.deleted(disk, path);
+  for (const path of disk.paths()) if (/\.wal$|bootstrap/.test(path)) await DAMAGES.deleted(disk, path);
   await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
 });
 
-it("an idle log confirms the batch that its start has written again", async () => {
+it("an idle WAL confirms the batch that its start has written again", async () => {
   const { disk } = await running();
   disk.kill();
   const boot = await Boot.start(disk);

@@ -1,7 +1,7 @@
 /** The kinds of syncs that a node under test can skip, to show that the tests detect it. */
 export const SYNCS = [
-  "log-batch",
-  "log-directory",
+  "wal-batch",
+  "wal-directory",
   "snapshot-file",
   "snapshot-directory",
   "identity-file",
@@ -22,13 +22,13 @@ export function callsOf(sync: Sync, dataDir: string): (kind: "datasync" | "syncD
     const file = kind === "datasync" ? path.slice(dataDir.length + 1) : "";
     const directory = kind === "syncDirectory" ? path.slice(dataDir.length) : null;
     switch (sync) {
-      case "log-batch":
+      case "wal-batch":
         // Keep the first two syncs, of the blank segment and its header, so that the loss leaves no trace in the
         // directory. The sync watermark would be such a trace.
         if (file === "progress.json.tmp") return true;
-        return /^log\/\d+\.log$/.test(file) && count(file) > 2;
-      case "log-directory":
-        return directory === "/log";
+        return /^wal\/\d+\.wal$/.test(file) && count(file) > 2;
+      case "wal-directory":
+        return directory === "/wal";
       case "snapshot-file":
         return /^snapshots\/\d+\.snap\.tmp$/.test(file);
       case "snapshot-directory":
@@ -49,6 +49,6 @@ export function skippedLine(kind: string, path: string): string {
 }
 
 /** Counts the skipped syncs in the output of a node. */
-export function countSkipped(log: string): number {
-  return log.split("\nsync skipped: ").length - 1 + (log.startsWith("sync skipped: ") ? 1 : 0);
+export function countSkipped(wal: string): number {
+  return wal.split("\nsync skipped: ").length - 1 + (wal.startsWith("sync skipped: ") ? 1 : 0);
 }

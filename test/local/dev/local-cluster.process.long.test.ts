@@ -368,7 +368,7 @@ describe("the directory of an earlier run", () => {
   it("keeps files that the cluster did not create, in every directory that it deletes", async () => {
     const first = await running();
     await first.shutdown();
-    const mine = ["n1/notes.txt", "n1/log/app.log", "n7/notes.txt", "n7.log"].map((file) =>
+    const mine = ["n1/notes.txt", "n1/wal/app.log", "n7/notes.txt", "n7.log"].map((file) =>
       join(first.directory, file),
     );
     for (const file of mine) {

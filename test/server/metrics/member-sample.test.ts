@@ -77,7 +77,7 @@ function leader(
 }
 
 function sources(fields: Partial<SampleSources> = {}): SampleSources {
-  const stats = { logBytes: 1, segments: 2, bytesSinceSnapshot: 3, snapshotBytes: 4, waitingBytes: 5 };
+  const stats = { walBytes: 1, segments: 2, bytesSinceSnapshot: 3, snapshotBytes: 4, waitingBytes: 5 };
   const storage = {
     identity: { name: "m1", id: SELF },
     bootstrap: { cluster: "c".repeat(32) },

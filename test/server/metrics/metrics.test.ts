@@ -31,7 +31,7 @@ describe("a member's metrics", () => {
         "synod_chosen_slot 12",
         "synod_applied_slot 11",
         "synod_revision 9",
-        "synod_log_bytes 4096",
+        "synod_wal_bytes 4096",
         'synod_peer_link_up{peer="m2"} 1',
         'synod_peer_link_up{peer="m3"} 0',
         'synod_queue_depth{queue="proposals"} 3',
@@ -119,8 +119,8 @@ describe("a member's metrics", () => {
         'synod_commands_total{kind="session"} 1',
         'synod_commands_total{kind="delete"} 0',
         'synod_commands_total{kind="time"} 0',
-        "synod_log_records_total 4",
-        "synod_log_written_bytes_total 612",
+        "synod_wal_records_total 4",
+        "synod_wal_written_bytes_total 612",
       ]),
     );
   });

@@ -29,18 +29,18 @@ async function directoryOfOne(): Promise<SimulatedDisk> {
 
 const statusOf = async (url: string) => JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
 
-it("a member with a damaged log starts and reports why it does not serve, and stays fenced after the damage is gone", async () => {
+it("a member with a damaged WAL starts and reports why it does not serve, and stays fenced after the damage is gone", async () => {
   const disk = await directoryOfOne();
-  const log = `${DIRECTORY}/log/0000000001.log`;
-  const right = disk.contents(log);
-  disk.plant(log, right.with(600, (right[600] as number) ^ 4));
+  const wal = `${DIRECTORY}/wal/0000000001.wal`;
+  const right = disk.contents(wal);
+  disk.plant(wal, right.with(600, (right[600] as number) ^ 4));
   for (let boot = 0; boot < 2; boot++) {
     const node = await start(disk);
     expect(await statusOf(node.url)).toMatchObject({
       name: "one",
       cluster: "c".repeat(32),
       role: "fenced",
-      fence: { reason: expect.stringContaining(log) },
+      fence: { reason: expect.stringContaining(wal) },
     });
     expect(await put(node.url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
     expect(await get(node.url, "k")).toMatchObject({ code: "SYNOD_ERR_FENCED" });
@@ -49,7 +49,7 @@ it("a member with a damaged log starts and reports why it does not serve, and st
     expect((await call(`${node.url}/healthz`)).status).toBe(200);
     expect((await call(`${node.url}/metrics`)).body).toContain('synod_fenced{reason="corrupt"} 1');
     await node.stop();
-    disk.plant(log, right);
+    disk.plant(wal, right);
   }
 });
 
@@ -95,12 +95,12 @@ it.each(["EIO", "EROFS"] as const)(
 
 it("a corrupt sole member is reset only by force and under its own id, and comes back as a new member", async () => {
   const disk = await directoryOfOne();
-  const log = `${DIRECTORY}/log/0000000001.log`;
-  const right = disk.contents(log);
-  disk.plant(log, right.with(600, (right[600] as number) ^ 4));
+  const wal = `${DIRECTORY}/wal/0000000001.wal`;
+  const right = disk.contents(wal);
+  disk.plant(wal, right.with(600, (right[600] as number) ^ 4));
   const node = await start(disk);
   const { id: memberId, fence } = await statusOf(node.url);
-  expect(fence).toMatchObject({ kind: "corrupt", reason: expect.stringContaining(log) });
+  expect(fence).toMatchObject({ kind: "corrupt", reason: expect.stringContaining(wal) });
   const reset = (named: unknown, force = false) =>
     call(`${node.url}/v1/reset`, {
       method: "POST",

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import type { LogRecord } from "../../../src/paxos/records.ts";
+import type { WalRecord } from "../../../src/paxos/records.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { Checker } from "../../../src/simulation/scenario/checker.ts";
 import { Disk } from "../../../src/simulation/scenario/disk.ts";
@@ -15,7 +15,7 @@ function decidedA(): Checker {
   return checker;
 }
 
-function accepted(text: string, round: number, leader: number, at = 1): LogRecord {
+function accepted(text: string, round: number, leader: number, at = 1): WalRecord {
   return { type: "accepted", slot: slot(at), ballot: ballot(round, leader), value: commands(text) };
 }
 
@@ -132,7 +132,7 @@ describe("the checker", () => {
     const checker = new Checker(members([1, 2, 3]));
     const entry = configured(1, members([1, 2], [], [3]));
     for (const member of [1, 2]) checker.durable(member, entry);
-    const campaign: LogRecord = { type: "campaign", ballot: ballot(2, 3) };
+    const campaign: WalRecord = { type: "campaign", ballot: ballot(2, 3) };
     expect(() => checker.recorded(3, campaign)).not.toThrow();
     checker.recorded(3, { type: "chosen", through: slot(1) });
     expect(() => checker.recorded(3, { type: "campaign", ballot: ballot(3, 3) })).toThrow(
@@ -152,7 +152,7 @@ describe("the checker", () => {
   it("allows a leader of a lower ballot to propose above a configuration that it cannot know", () => {
     const checker = promisedBy([2], 1);
     checker.recorded(1, accepted("a", 1, 1));
-    const entry = { ...configured(1, members([3, 4])), ballot: ballot(2, 3) } as LogRecord;
+    const entry = { ...configured(1, members([3, 4])), ballot: ballot(2, 3) } as WalRecord;
     for (const member of [2, 3]) checker.durable(member, entry);
     expect(() => checker.recorded(1, accepted("b", 1, 1, 2))).not.toThrow();
   });
@@ -162,7 +162,7 @@ describe("the checker", () => {
     const entry = configured(1, members([1, 4, 5]));
     const disks = new Map([1, 2, 3, 4, 5].map((member) => [member, new Disk()]));
     const diskOf = (member: number): Disk => disks.get(member) as Disk;
-    const keep = (member: number, ...records: LogRecord[]): void => {
+    const keep = (member: number, ...records: WalRecord[]): void => {
       diskOf(member).append(records, diskOf(member).durable + 1);
       for (const record of diskOf(member).sync()) checker.durable(member, record);
     };
@@ -244,7 +244,7 @@ describe("the checker's test of P2c", () => {
   });
 });
 
-function configured(at: number, configuration: Configuration): LogRecord {
+function configured(at: number, configuration: Configuration): WalRecord {
   return {
     type: "accepted",
     slot: slot(at),

@@ -42,7 +42,7 @@ describe("slow jobs", () => {
     expect(jobMs.mock.results.some(({ value }) => value > 0)).toBe(true);
   });
 
-  it("delay the start of a member, which replays its log", async () => {
+  it("delay the start of a member, which replays its WAL", async () => {
     let jobMs = 0;
     const cluster = await SlowCluster.start("rtt=0,sync=0", { jobMs: () => jobMs });
     jobMs = 1_000;

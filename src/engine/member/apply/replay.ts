@@ -26,7 +26,7 @@ export async function replay(
 ): Promise<Applier> {
   const { bootstrap } = storage;
   const { snapshot, chosenThrough } = storage.recovered;
-  assert(bootstrap !== null, "only a member of a cluster replays its log");
+  assert(bootstrap !== null, "only a member of a cluster replays its WAL");
   const applier = new Applier(clock, { state: await restoreState(storage, machine), snapshot, bootstrap });
   while (applier.slot < chosenThrough) {
     if (signal?.aborted === true) throw new SynodError("SYNOD_ERR_STOPPING");

@@ -13,7 +13,7 @@ import {
   BOOTSTRAP_FILE,
   IDENTITY_FILE,
   join,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   PROGRESS_FILE,
   SNAPSHOT_DIRECTORY,
   snapshotName,
@@ -24,12 +24,12 @@ import { readIdentity } from "../../storage/directory/identity-file.ts";
 import { bootstrappedAt } from "../../storage/directory/origin.ts";
 import { readProgress } from "../../storage/directory/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
-import { type LogDirectory, readRun } from "../../storage/wal/read-run.ts";
-import { readLog } from "../../storage/recovery/recover-wal.ts";
-import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-wal.ts";
+import { type WalDirectory, readRun } from "../../storage/wal/read-run.ts";
+import { readWal } from "../../storage/recovery/recover-wal.ts";
+import { type SalvagedWal, salvageWal } from "../../storage/recovery/salvage-wal.ts";
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
 
-/** The contents of a data directory, with every entry of its log applied. */
+/** The contents of a data directory, with every entry of its WAL applied. */
 export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> {
   readonly identity: Identity;
   readonly bootstrap: BootstrapRecord;
@@ -44,8 +44,8 @@ export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> 
   readonly fence: Fence | null;
   /** One message for each finding. Empty if the files are intact. */
   readonly damage: readonly string[];
-  /** Whether records of the log may be lost. A slot may then also hold a value that a lost record had replaced. */
-  readonly logDamaged: boolean;
+  /** Whether records of the WAL may be lost. A slot may then also hold a value that a lost record had replaced. */
+  readonly walDamaged: boolean;
 }
 
 interface Reading {
@@ -68,21 +68,21 @@ export async function readDirectory<S extends ReplicatedState>(
   const fence = await unlessDamaged(reading, readFence(fileSystem, directory));
   const { state, snapshot, newestSlot } = await readSnapshot(reading, machine);
   const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? watermark?.cluster ?? null);
-  const log = { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: identity.id };
+  const wal = { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: identity.id };
   const intact = await unlessDamaged(
     reading,
-    readLog(log, { snapshot, bootstrapped: true, watermark: watermark?.batch ?? 0 }),
+    readWal(wal, { snapshot, bootstrapped: true, watermark: watermark?.batch ?? 0 }),
   );
-  const { segments, summary, heldSlot, snapshotSlot } = await salvageLog(log);
+  const { segments, summary, heldSlot, snapshotSlot } = await salvageWal(wal);
   const [base, lostSlot] = [snapshot?.slot ?? 0, Math.max(newestSlot, snapshotSlot)];
   if (lostSlot > base && segments.find(base + 1, base + 1) === null)
-    throw beyondSalvage(reading, `The snapshot of slot ${lostSlot} is lost, and the log before it is gone`);
+    throw beyondSalvage(reading, `The snapshot of slot ${lostSlot} is lost, and the WAL before it is gone`);
   if (intact === null && snapshot === null && segments.highestSlot === 0)
-    throw beyondSalvage(reading, "Neither a snapshot nor an entry of the log is left");
+    throw beyondSalvage(reading, "Neither a snapshot nor an entry of the WAL is left");
   const applier = new Applier({ nowMs: () => 0 }, { state, snapshot, bootstrap });
-  const missing = await applyAll(applier, { ...log, segments }, Math.max(heldSlot, summary.chosenThrough, lostSlot));
+  const missing = await applyAll(applier, { ...wal, segments }, Math.max(heldSlot, summary.chosenThrough, lostSlot));
   const round = Math.max(summary.promised.round, applier.leaderBallot.round);
-  const found = { missing, fence, damage: reading.damage, logDamaged: intact === null };
+  const found = { missing, fence, damage: reading.damage, walDamaged: intact === null };
   return {
     identity,
     bootstrap,
@@ -121,7 +121,7 @@ async function readDocuments(reading: Reading, machine: MachineIdentity) {
 }
 
 /**
- * Builds a substitute for a lost bootstrap record. The members are then known only if the snapshot or the log names
+ * Builds a substitute for a lost bootstrap record. The members are then known only if the snapshot or the WAL names
  * them.
  */
 function standInRecord(reading: Reading, cluster: string | null): BootstrapRecord {
@@ -168,13 +168,13 @@ async function readSnapshot<S extends ReplicatedState>(reading: Reading, machine
  * Entries that were accepted but are not known to be chosen are kept: their writes may have been acknowledged. A new
  * leader with no other acceptor to ask would propose them too.
  */
-async function applyAll(applier: Applier, log: LogDirectory & Pick<SalvagedLog, "segments">, last: number) {
+async function applyAll(applier: Applier, wal: WalDirectory & Pick<SalvagedWal, "segments">, last: number) {
   const missing: Slot[] = [];
   while (applier.slot < last) {
-    const run = log.segments.find(applier.slot + 1, last);
+    const run = wal.segments.find(applier.slot + 1, last);
     if (run === null) missing.push((applier.slot + 1) as Slot);
     // These bytes were valid a moment ago, and may be the last copy. So they get more attempts than usual.
-    const values = run && (await reread(() => readRun(log, run, Infinity), 5));
+    const values = run && (await reread(() => readRun(wal, run, Infinity), 5));
     applier.pushValues(values ?? [encodeValue({ kind: "noop" })]);
     while (applier.run());
   }

@@ -107,7 +107,7 @@ export class Repair {
     if (!this.busy || !applier.canSnapshot || parts.storage.stats().full) return;
     const records = core.recordsAbove(applier.slot);
     if (records === null) return;
-    const writes = [parts.storage.rewriteLog(applier.slot, records), this.#snapshots.rewrite()];
+    const writes = [parts.storage.rewriteWal(applier.slot, records), this.#snapshots.rewrite()];
     await Promise.allSettled(writes);
     await Promise.all(writes);
     this.#damage = null;

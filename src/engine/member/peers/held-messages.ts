@@ -2,7 +2,7 @@ import { assert } from "../../../base/codec/assert.ts";
 import type { OutgoingMessage } from "../../../paxos/messages.ts";
 
 /**
- * Holds back messages that depend on a log record until that record is durable (rule 5, durable first). Keeps their
+ * Holds back messages that depend on a WAL record until that record is durable (rule 5, durable first). Keeps their
  * order.
  */
 export class HeldMessages {

@@ -18,7 +18,7 @@ const FREE_SPACE_MS = 10_000;
  * - reports the state of this member's disk to its peers
  * - refuses commands that grow the state when no quorum has space for them
  * - hands leadership to a member that can reach such a quorum
- * - takes snapshots, because they free log space
+ * - takes snapshots, because they free WAL space
  */
 export class SpaceGuard {
   readonly #context: Needs;
@@ -107,7 +107,7 @@ export class SpaceGuard {
     this.#freeSpace();
   }
 
-  /** Takes a snapshot, so that old log segments can be deleted. That may free enough space. */
+  /** Takes a snapshot, so that old WAL segments can be deleted. That may free enough space. */
   #freeSpace(): void {
     const nowMs = this.#context.clock.nowMs();
     if (!this.#space.full || nowMs - this.#freedSpaceAtMs < FREE_SPACE_MS) return;

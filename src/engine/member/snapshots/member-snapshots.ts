@@ -11,14 +11,14 @@ import type { Context } from "../context.ts";
 type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | "peers" | "status" | "step" | "state">;
 
 /**
- * Limits the WAL that is kept for lagging peers: `KEPT_SNAPSHOTS` times the snapshot's size, plus `KEPT_LOGS` times the
+ * Limits the WAL that is kept for lagging peers: `KEPT_SNAPSHOTS` times the snapshot's size, plus `KEPT_WALS` times the
  * least log between two snapshots. That is enough if the link is faster than the writes, because the log then grows by
  * less than one snapshot while a peer receives one.
  */
 const KEPT_SNAPSHOTS = 2;
-const KEPT_LOGS = 4;
+const KEPT_WALS = 4;
 /** Extra room for the kept WAL, because it grows and shrinks by whole segments. */
-const SEGMENTS_BYTES = bound("spareLogBytes", 128 * 1024 * 1024);
+const SEGMENTS_BYTES = bound("spareWalBytes", 128 * 1024 * 1024);
 /** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
 const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
 
@@ -143,8 +143,8 @@ export class MemberSnapshots {
     const { log, laggingThrough } = this.#context.core;
     const peers = Math.min(this.#server.lowestSlot, laggingThrough ?? Infinity);
     if (peers === Infinity && this.#readers.length === 0) return null;
-    const { logBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
-    const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
+    const { walBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
+    const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_WALS * this.#everyBytes + SEGMENTS_BYTES.value - walBytes;
     // When room gets short, stop keeping the WAL for archivers first, so that lagging peers do not lose theirs.
     const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
     const above = Math.min(

@@ -24,7 +24,7 @@ export class SnapshotTaker {
   readonly #everyBytes: number;
   #running: Promise<void> | null = null;
   /** The running snapshot fits on the disk beside this much log. */
-  #maxLogBytes = Infinity;
+  #maxWalBytes = Infinity;
   #requested = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
@@ -56,24 +56,24 @@ export class SnapshotTaker {
     if (this.#running !== null || this.#requested) return true;
     const { parts, state, applier, core } = this.#context;
     const { snapshotBytes } = parts.storage.stats();
-    const replayCost = this.#logCost + state.workSinceSnapshot;
+    const replayCost = this.#walCost + state.workSinceSnapshot;
     const limit = Math.min(Math.max(this.#everyBytes, snapshotBytes), this.#roomBytes);
     return replayCost >= limit && applier.slot > core.status().snapshotSlot;
   }
 
   /** Whether the log has outgrown its share of the disk. */
   get isOverdue(): boolean {
-    return this.#logCost >= this.#roomBytes;
+    return this.#walCost >= this.#roomBytes;
   }
 
-  get #logCost(): number {
+  get #walCost(): number {
     const { bytesSinceSnapshot, recordsSinceSnapshot } = this.#context.parts.storage.stats();
     return bytesSinceSnapshot + (recordsSinceSnapshot / EVERY_RECORDS) * this.#everyBytes;
   }
 
   /** Whether more log could fill the disk before the running snapshot is complete. Then nothing could free it. */
   get needsRoom(): boolean {
-    return this.#running !== null && this.#context.parts.storage.stats().bytesSinceSnapshot >= this.#maxLogBytes;
+    return this.#running !== null && this.#context.parts.storage.stats().bytesSinceSnapshot >= this.#maxWalBytes;
   }
 
   /**
@@ -98,7 +98,7 @@ export class SnapshotTaker {
     // disk is full, because the replay may then be unable to finish without it.
     if (status.has("hashUnchecked") && (status.has("fenced") || !parts.storage.stats().full)) return;
     this.#requested = false;
-    this.#maxLogBytes = 2 * this.#roomBytes;
+    this.#maxWalBytes = 2 * this.#roomBytes;
     const mustSucceed = state.workSinceSnapshot === Infinity;
     this.#running = this.take()
       .catch((error: unknown) => {

@@ -17,8 +17,8 @@ export const RESTORE_FILE = "restoring.json";
 export const LOCK_FILE = "lock";
 /** A plain file that keeps etcd from starting in this directory, because etcd needs a subdirectory of this name. */
 export const NO_ETCD_FILE = "member";
-export const LOG_DIRECTORY = "log";
-/** In the log directory: a blank segment that is used when the disk is full. */
+export const WAL_DIRECTORY = "wal";
+/** In the WAL directory: a blank segment that is used when the disk is full. */
 export const RESERVE_FILE = "reserve";
 /** New contents for the data directory, and the file that commits the swap; see directory-swap.ts. */
 export const RECOVERED_DIRECTORY = "recovered";
@@ -26,12 +26,12 @@ export const SWAP_FILE = "pending-swap.json";
 export const SNAPSHOT_DIRECTORY = "snapshots";
 export const TEMPORARY_SUFFIX = ".tmp";
 
-const SEGMENT_PATTERN = /^\d{10}\.log$/;
+const SEGMENT_PATTERN = /^\d{10}\.wal$/;
 const SNAPSHOT_PATTERN = /^(0|[1-9]\d{0,15})\.snap$/;
 /** The directory with a member's old data after a recovery. */
 export const BACKUP_PATTERN = /^replaced-[0-9a-f]{8}$/;
 const MEMBER_FILE =
-  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|usurper|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|log\/(\d{10}\.log|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
+  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|usurper|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
 
 /**
  * Whether `path`, relative to the data directory, is one of the files that a member writes. Only such files may ever be
@@ -43,7 +43,7 @@ export function isMemberFile(path: string): boolean {
 
 /** Whether `path`, relative to the data directory, is one of the subdirectories that a member creates. */
 export function isMemberDirectory(path: string): boolean {
-  return ["", LOG_DIRECTORY, SNAPSHOT_DIRECTORY].includes(withoutCopy(path));
+  return ["", WAL_DIRECTORY, SNAPSHOT_DIRECTORY].includes(withoutCopy(path));
 }
 
 /** After a recovery the data directory has a second set of files, in a subdirectory. */
@@ -58,7 +58,7 @@ export function join(directory: string, name: string): string {
 
 /** `segment` counts from 1. */
 export function segmentName(segment: number): string {
-  return `${String(segment).padStart(10, "0")}.log`;
+  return `${String(segment).padStart(10, "0")}.wal`;
 }
 
 /** The segment numbers among `names`, ascending. */

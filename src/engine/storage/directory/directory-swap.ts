@@ -6,7 +6,7 @@ import {
   IDENTITY_FILE,
   isMemberFile,
   join,
-  LOG_DIRECTORY,
+  WAL_DIRECTORY,
   PROGRESS_FILE,
   RECOVERED_DIRECTORY,
   RESTORE_FILE,
@@ -28,7 +28,7 @@ const DOCUMENTS = [
   IDENTITY_FILE,
 ];
 /** Everything that a member stores. The identity comes last: a directory that has it is complete. */
-const CONTENTS = [LOG_DIRECTORY, SNAPSHOT_DIRECTORY, ...DOCUMENTS];
+const CONTENTS = [WAL_DIRECTORY, SNAPSHOT_DIRECTORY, ...DOCUMENTS];
 
 /**
  * Commits the replacement of a member's data with the contents of `recovered/`, which must be complete and synced. The
@@ -81,7 +81,7 @@ export async function finishSwap(fileSystem: FileSystem, directory: string): Pro
 
 /** Deletes all of the member's data. The swap file is deleted last, once the other deletions are durable. */
 async function deleteContents(fileSystem: FileSystem, directory: string, note: string): Promise<void> {
-  for (const name of [LOG_DIRECTORY, SNAPSHOT_DIRECTORY]) await emptySubdirectory(fileSystem, directory, name);
+  for (const name of [WAL_DIRECTORY, SNAPSHOT_DIRECTORY]) await emptySubdirectory(fileSystem, directory, name);
   for (const name of DOCUMENTS) await fileSystem.remove(join(directory, name));
   await fileSystem.syncDirectory(directory);
   await fileSystem.remove(note);

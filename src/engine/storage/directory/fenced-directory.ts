@@ -7,7 +7,7 @@ import type { FileSystem, MemberDirectory } from "../interface.ts";
 
 /**
  * Locks the directory of a fenced member and reads only its identity and its bootstrap record, if they are readable. It
- * does not touch the log or the state. Throws `SYNOD_ERR_DIRECTORY_LOCKED`.
+ * does not touch the WAL or the state. Throws `SYNOD_ERR_DIRECTORY_LOCKED`.
  */
 export async function holdFencedDirectory(
   fileSystem: FileSystem,
@@ -24,7 +24,7 @@ export async function holdFencedDirectory(
     saveBootstrap: () => Promise.reject(fenceError(fence)),
     allowVersion: () => Promise.reject(fenceError(fence)),
     stats: () => ({
-      logBytes: 0,
+      walBytes: 0,
       segments: 0,
       records: 0,
       bytesSinceSnapshot: 0,

@@ -30,7 +30,7 @@ export function readProgress(fileSystem: FileSystem, directory: string): Promise
     .catch(() => null);
 }
 
-/** Writes the progress file. No write of the log ever waits for it. */
+/** Writes the progress file. No write of the WAL ever waits for it. */
 export class ProgressFile implements Progress {
   peers: unknown;
   confirmed: unknown;

@@ -1,12 +1,12 @@
 import { crc32 } from "node:zlib";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
-import type { LogPosition } from "../wal/batch-codec.ts";
+import type { WalRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
+import type { WalPosition } from "../wal/batch-codec.ts";
 import { corrupt, reread } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../directory/directory-layout.ts";
-import type { LogSize } from "../interface.ts";
+import type { WalSize } from "../interface.ts";
 import type { SegmentHeader } from "../wal/segment-header.ts";
-import { type LogDirectory, withSegment } from "../wal/read-run.ts";
-import type { LogSummary } from "../wal/wal-summary.ts";
+import { type WalDirectory, withSegment } from "../wal/read-run.ts";
+import type { WalSummary } from "../wal/wal-summary.ts";
 import { SegmentIndex } from "../wal/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";
 import type { SegmentEntry } from "../wal/segment-list.ts";
@@ -19,20 +19,20 @@ import {
   type SegmentBytes,
 } from "./segment-scan.ts";
 
-export interface RecoveredLog {
+export interface RecoveredWal {
   readonly state: RecoveredState;
-  readonly summary: LogSummary;
-  readonly aboveSnapshot: LogSize;
-  /** The segments that remain part of the log. */
+  readonly summary: WalSummary;
+  readonly aboveSnapshot: WalSize;
+  /** The segments that remain part of the WAL. */
   readonly segments: readonly SegmentEntry[];
   /** Segments to delete once the next segment is durable, because it or the snapshot replaces them. */
   readonly superseded: readonly number[];
   /** The superseded segments in which nothing ever became durable. They can be deleted at once. */
   readonly unopened: readonly number[];
-  /** The position up to which the log is known to be synced. */
-  readonly synced: LogPosition;
+  /** The position up to which the WAL is known to be synced. */
+  readonly synced: WalPosition;
   /** The records after `synced`. They are valid, and the next segment begins with them. */
-  readonly carried: readonly LogRecord[];
+  readonly carried: readonly WalRecord[];
   /** The sequence number of the batch that rewrites `carried`, and the number of its first record. */
   readonly nextSequence: number;
   readonly nextRecord: number;
@@ -40,8 +40,8 @@ export interface RecoveredLog {
   readonly nextSegment: number;
 }
 
-/** The log must agree with these facts from the other files. */
-export interface LogEvidence {
+/** The WAL must agree with these facts from the other files. */
+export interface WalEvidence {
   readonly snapshot: SnapshotHandle | null;
   readonly bootstrapped: boolean;
   /** The batch of the sync watermark; 0 if there is no watermark. */
@@ -52,12 +52,12 @@ interface OpenedSegment {
   readonly file: string;
   readonly fileBytes: number;
   readonly header: SegmentHeader;
-  /** Where the log before this segment ends. */
-  readonly follows: LogPosition;
+  /** Where the WAL before this segment ends. */
+  readonly follows: WalPosition;
 }
 
 /** All segments are read into the same memory, so only the one that was read last is valid. */
-interface LogScan extends LogDirectory {
+interface WalScan extends WalDirectory {
   memory: Uint8Array;
   /**
    * The checksums of the first read of the newest segments. Wrong zeros there would pass for a torn tail or an unopened
@@ -67,7 +67,7 @@ interface LogScan extends LogDirectory {
 }
 
 /**
- * Reads the log and syncs every file in it, because a killed process can leave data that is readable but not yet
+ * Reads the WAL and syncs every file in it, because a killed process can leave data that is readable but not yet
  * durable (rule 5b, sync what was read). Throws `SYNOD_ERR_CORRUPT` when previously synced data is invalid (rule 14,
  * corrupt disk).
  *
@@ -77,23 +77,23 @@ interface LogScan extends LogDirectory {
  *
  * The sync of a complete tail may have failed. Then the kernel may have marked its pages clean, and another fsync would
  * prove nothing. So the tail is written again, with the same batch number, at the start of the next segment. The header
- * of that segment says that the log before it ends where the tail began.
+ * of that segment says that the WAL before it ends where the tail began.
  */
-export async function recoverLog(log: LogDirectory, evidence: LogEvidence): Promise<RecoveredLog> {
-  const recovered = await reread(() => readLog(log, evidence, new Map()));
-  for (const { segment } of recovered.segments) await withSegment(log, segment, "write", (file) => file.datasync());
+export async function recoverWal(wal: WalDirectory, evidence: WalEvidence): Promise<RecoveredWal> {
+  const recovered = await reread(() => readWal(wal, evidence, new Map()));
+  for (const { segment } of recovered.segments) await withSegment(wal, segment, "write", (file) => file.datasync());
   return recovered;
 }
 
-/** Like `recoverLog`, but it only reads, and makes one attempt. */
-export async function readLog(
-  log: LogDirectory,
-  evidence: LogEvidence,
+/** Like `recoverWal`, but it only reads, and makes one attempt. */
+export async function readWal(
+  wal: WalDirectory,
+  evidence: WalEvidence,
   checksums?: Map<number, number>,
-): Promise<RecoveredLog> {
-  const { fileSystem, directory } = log;
+): Promise<RecoveredWal> {
+  const { fileSystem, directory } = wal;
   const { snapshot, bootstrapped, watermark } = evidence;
-  const scan = { ...log, memory: new Uint8Array(), checksums };
+  const scan = { ...wal, memory: new Uint8Array(), checksums };
   const numbers = segmentNumbers(await fileSystem.list(directory));
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
   const builder = new RecoveredStateBuilder(snapshot);
@@ -102,7 +102,7 @@ export async function readLog(
   const last = chain.at(-1);
   if (last === undefined) {
     if (snapshot !== null || bootstrapped || watermark > 1)
-      throw corrupt(directory, 0, "there is no log, but the member has data");
+      throw corrupt(directory, 0, "there is no WAL, but the member has data");
     for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), 0);
     const empty = {
       segments: [],
@@ -142,11 +142,11 @@ export async function readLog(
 }
 
 /**
- * Finds the segments of the log. Starts at the newest one with a valid header and follows the headers back to the
+ * Finds the segments of the WAL. Starts at the newest one with a valid header and follows the headers back to the
  * oldest, since each names the segment before it. A file is skipped only if its first write failed, so nothing in it
  * ever became durable. The search ends where the snapshot replaces all earlier segments.
  */
-async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot: number) {
+async function readChain(scan: WalScan, numbers: readonly number[], snapshotSlot: number) {
   const chain: OpenedSegment[] = [];
   const unopened: number[] = [];
   let expected = Number.POSITIVE_INFINITY;
@@ -175,7 +175,7 @@ async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot
   return { chain: chain.toReversed(), unopened };
 }
 
-function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
+function readSegment(scan: WalScan, segment: number): Promise<SegmentBytes> {
   const file = join(scan.directory, segmentName(segment));
   return withSegment(scan, segment, "read", async (handle) => {
     const size = await handle.size();
@@ -187,8 +187,8 @@ function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
   });
 }
 
-/** Reads all batches of the log in order. The tail is the last valid one. */
-async function readSegments(scan: LogScan, chain: readonly OpenedSegment[], builder: RecoveredStateBuilder) {
+/** Reads all batches of the WAL in order. The tail is the last valid one. */
+async function readSegments(scan: WalScan, chain: readonly OpenedSegment[], builder: RecoveredStateBuilder) {
   const segments: SegmentEntry[] = [];
   let tail: ScannedBatch | null = null;
   for (const [place, { file, fileBytes, header }] of chain.entries()) {
@@ -222,10 +222,10 @@ function checkSize({ file, fileBytes, header }: OpenedSegment): void {
     throw corrupt(file, 0, `the newest segment has ${fileBytes} bytes, not ${header.sizeBytes}`);
 }
 
-/** A log that has lost its end looks like a shorter log. Only the sync watermark shows the difference. */
+/** A WAL that has lost its end looks like a shorter WAL. Only the sync watermark shows the difference. */
 function checkWatermark({ file }: OpenedSegment, tail: ScannedBatch, watermark: number): void {
   if (tail.sequence < watermark)
-    throw corrupt(file, tail.end, `the log ends with batch ${tail.sequence}, but batch ${watermark} was synced`);
+    throw corrupt(file, tail.end, `the WAL ends with batch ${tail.sequence}, but batch ${watermark} was synced`);
 }
 
 /** Checks that a segment continues where the previous one ended. */
@@ -239,7 +239,7 @@ function checkContinues(file: string, batch: ScannedBatch, previous: ScannedBatc
   }
 }
 
-/** Checks the start of the log: if older segments were deleted, the snapshot that covers them must exist. */
+/** Checks the start of the WAL: if older segments were deleted, the snapshot that covers them must exist. */
 function checkOldest(chain: readonly OpenedSegment[], snapshot: SnapshotHandle | null): void {
   const oldest = chain[0] as OpenedSegment;
   const before = oldest.follows.segment;
@@ -252,15 +252,15 @@ function checkOldest(chain: readonly OpenedSegment[], snapshot: SnapshotHandle |
 }
 
 /**
- * Checks that all slots recorded as chosen are in the log or in the snapshot. A member records a slot as chosen only
- * when it holds the entry. So a gap means that a segment at the start of the log is missing and the snapshot does not
+ * Checks that all slots recorded as chosen are in the WAL or in the snapshot. A member records a slot as chosen only
+ * when it holds the entry. So a gap means that a segment at the start of the WAL is missing and the snapshot does not
  * cover it.
  */
-function checkChosen(directory: string, { chosenThrough }: LogSummary, held: RecoveredState): void {
+function checkChosen(directory: string, { chosenThrough }: WalSummary, held: RecoveredState): void {
   if (chosenThrough <= held.chosenThrough) return;
   throw corrupt(
     directory,
     0,
-    `slot ${held.chosenThrough + 1} is missing from the log and the snapshot, but all slots up to ${chosenThrough} are chosen`,
+    `slot ${held.chosenThrough + 1} is missing from the WAL and the snapshot, but all slots up to ${chosenThrough} are chosen`,
   );
 }

@@ -1,20 +1,20 @@
 import { ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { LogRecord, RecoveredEntry, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
-import { LogSummary } from "../wal/wal-summary.ts";
+import type { WalRecord, RecoveredEntry, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
+import { WalSummary } from "../wal/wal-summary.ts";
 import type { ScannedBatch } from "./segment-scan.ts";
 
 /**
- * Builds the initial state of the Paxos core from a snapshot and the records of the log, which must come in order. It
- * forgets each entry once the log marks it as chosen. So it holds no more than the member did when it wrote them.
+ * Builds the initial state of the Paxos core from a snapshot and the records of the WAL, which must come in order. It
+ * forgets each entry once the WAL marks it as chosen. So it holds no more than the member did when it wrote them.
  */
 export class RecoveredStateBuilder {
-  readonly summary = new LogSummary();
-  /** The log from the first entry above the snapshot on. */
+  readonly summary = new WalSummary();
+  /** The WAL from the first entry above the snapshot on. */
   readonly aboveSnapshot = { bytes: 0, records: 0 };
   readonly #snapshot: SnapshotHandle | null;
   readonly #entries = new Map<number, RecoveredEntry>();
-  /** The chosen prefix, as far as the snapshot and the log hold it without a gap. */
+  /** The chosen prefix, as far as the snapshot and the WAL hold it without a gap. */
   #chosenThrough: number;
 
   constructor(snapshot: SnapshotHandle | null) {
@@ -32,7 +32,7 @@ export class RecoveredStateBuilder {
       this.#chosenThrough += 1;
   }
 
-  #note(record: LogRecord): void {
+  #note(record: WalRecord): void {
     this.summary.note(record);
     if (record.type !== "accepted" && record.type !== "learned") return;
     const { slot } = record;

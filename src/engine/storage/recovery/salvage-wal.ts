@@ -2,19 +2,19 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import { isDamage } from "../errors.ts";
 import { segmentNumbers } from "../directory/directory-layout.ts";
 import { readBatch } from "../wal/batch-codec.ts";
-import { contentsOf, type LogDirectory, withSegment } from "../wal/read-run.ts";
+import { contentsOf, type WalDirectory, withSegment } from "../wal/read-run.ts";
 import { SECTOR_BYTES } from "../wal/sector.ts";
 import type { FileHandle } from "../interface.ts";
-import { LogSummary } from "../wal/wal-summary.ts";
+import { WalSummary } from "../wal/wal-summary.ts";
 import { SegmentIndex } from "../wal/segment-index.ts";
 import { type SegmentEntry, SegmentList } from "../wal/segment-list.ts";
 
 const PAGE_BYTES = 4096;
 
-export interface SalvagedLog {
+export interface SalvagedWal {
   readonly segments: Pick<SegmentList, "find" | "highestSlot">;
   /** The summary of the surviving records. Its `chosenThrough` can include slots that are lost. */
-  readonly summary: LogSummary;
+  readonly summary: WalSummary;
   /** The highest slot that the member once held, according to what is left of its WAL. */
   readonly heldSlot: number;
   /** The newest snapshot that a segment header names. */
@@ -22,16 +22,16 @@ export interface SalvagedLog {
 }
 
 /** Finds every batch that still matches its checksum. Votes may be missing, so no member may vote with the result. */
-export async function salvageLog(log: LogDirectory): Promise<SalvagedLog> {
-  const summary = new LogSummary();
+export async function salvageWal(wal: WalDirectory): Promise<SalvagedWal> {
+  const summary = new WalSummary();
   const entries: SegmentEntry[] = [];
   let [heldSlot, snapshotSlot, firstSequence] = [0, 0, Infinity];
-  for (const segment of segmentNumbers(await log.fileSystem.list(log.directory).catch(orElse([]))).toReversed()) {
-    const bytes = await withSegment(log, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
+  for (const segment of segmentNumbers(await wal.fileSystem.list(wal.directory).catch(orElse([]))).toReversed()) {
+    const bytes = await withSegment(wal, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
     const index = new SegmentIndex(segment);
     // A batch that was written again replaces its earlier attempt, which may have had other records.
     const replacedFrom = firstSequence;
-    for (const { sequence, header, ...batch } of validBatches(bytes, log.memberId, segment)) {
+    for (const { sequence, header, ...batch } of validBatches(bytes, wal.memberId, segment)) {
       if (sequence >= replacedFrom) break;
       firstSequence = Math.min(firstSequence, sequence);
       index.add(batch);
@@ -42,7 +42,7 @@ export async function salvageLog(log: LogDirectory): Promise<SalvagedLog> {
     }
     entries.unshift({ segment, sizeBytes: bytes.length, index });
   }
-  return { segments: new SegmentList(log.fileSystem, log.directory, entries), summary, heldSlot, snapshotSlot };
+  return { segments: new SegmentList(wal.fileSystem, wal.directory, entries), summary, heldSlot, snapshotSlot };
 }
 
 function* validBatches(bytes: Uint8Array, memberId: MemberId, segment: number) {

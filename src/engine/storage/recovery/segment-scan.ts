@@ -1,7 +1,7 @@
 import { ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
-import { type Batch, type BatchRead, type LogPosition, readBatch } from "../wal/batch-codec.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
+import { type Batch, type BatchRead, type WalPosition, readBatch } from "../wal/batch-codec.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
 import { readRecords } from "../wal/record-codec.ts";
 import { readSegmentHeader, type SegmentHeader } from "../wal/segment-header.ts";
@@ -20,8 +20,8 @@ export interface ScannedBatch {
   readonly end: number;
   readonly sequence: number;
   readonly firstRecord: number;
-  readonly synced: LogPosition;
-  readonly records: readonly LogRecord[];
+  readonly synced: WalPosition;
+  readonly records: readonly WalRecord[];
   readonly payloadBytes: number;
 }
 
@@ -94,13 +94,13 @@ export function* readFollowingBatches(
 
 /**
  * Checks a segment whose first batch is missing or torn: it may contain only sectors of that batch. The batch was
- * either the one after `lastSequence`, or `lastSequence` written again (see `recoverLog`).
+ * either the one after `lastSequence`, or `lastSequence` written again (see `recoverWal`).
  */
 export function checkUnopenedSegment({ file, bytes }: SegmentBytes, lastSequence: number): void {
   checkUnwritten(file, bytes, { sequences: [lastSequence, lastSequence + 1], offset: 0, end: null });
 }
 
-function readFollowing(batch: Batch, last: ScannedBatch, place: LogPosition, end: number): ScannedBatch {
+function readFollowing(batch: Batch, last: ScannedBatch, place: WalPosition, end: number): ScannedBatch {
   if (batch.opensSegment) throw new DecodeError("there is a segment header in the middle of the segment");
   if (batch.sequence !== last.sequence + 1)
     throw new DecodeError(`batch ${batch.sequence} follows batch ${last.sequence}`);
@@ -111,7 +111,7 @@ function readFollowing(batch: Batch, last: ScannedBatch, place: LogPosition, end
   return scanned(batch, place.offset, end, readRecords(new ByteReader(batch.payload), batch.recordCount));
 }
 
-function scanned(batch: Batch, offset: number, end: number, records: LogRecord[]): ScannedBatch {
+function scanned(batch: Batch, offset: number, end: number, records: WalRecord[]): ScannedBatch {
   const { sequence, firstRecord, synced, payload } = batch;
   return { offset, end, sequence, firstRecord, synced, records, payloadBytes: payload.length };
 }

@@ -13,7 +13,7 @@ import {
 } from "./snapshot-format.ts";
 import { SealedChunks } from "./sealed-chunks.ts";
 
-/** A snapshot is synced in parts of this size, so that no sync of the log waits behind all of it. */
+/** A snapshot is synced in parts of this size, so that no sync of the WAL waits behind all of it. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
 /** Streams the state of a snapshot to `file`, with a few chunks in memory at a time. */

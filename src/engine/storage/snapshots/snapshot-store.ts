@@ -19,7 +19,7 @@ export class SnapshotStore {
 
   /**
    * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is damaged. An older snapshot cannot
-   * replace it, because the log may have been truncated up to the newest one.
+   * replace it, because the WAL may have been truncated up to the newest one.
    */
   static async open(fileSystem: FileSystem, dataDir: string): Promise<SnapshotStore> {
     const directory = join(dataDir, SNAPSHOT_DIRECTORY);

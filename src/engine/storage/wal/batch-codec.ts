@@ -26,8 +26,8 @@ const HEADER_BYTES = 53;
 const headerWriter = new ByteWriter(HEADER_BYTES);
 const placeWriter = new ByteWriter(32);
 
-/** A position in the log. Segment 0 means "before the first segment". */
-export interface LogPosition {
+/** A position in the WAL. Segment 0 means "before the first segment". */
+export interface WalPosition {
   readonly segment: number;
   readonly offset: number;
 }
@@ -36,7 +36,7 @@ export interface LogPosition {
  * Where a batch belongs. The checksums cover this position, which detects misdirected writes and segments from another
  * member.
  */
-export interface BatchPlace extends LogPosition {
+export interface BatchPlace extends WalPosition {
   readonly memberId: MemberId;
 }
 
@@ -50,10 +50,10 @@ export interface Batch {
   readonly firstRecord: number;
   readonly recordCount: number;
   /**
-   * The end of the synced part of the log at the time this batch was written. Everything before that position is
+   * The end of the synced part of the WAL at the time this batch was written. Everything before that position is
    * durable, so anything invalid there is corruption (rule 14, corrupt disk).
    */
-  readonly synced: LogPosition;
+  readonly synced: WalPosition;
   readonly payload: Uint8Array;
 }
 

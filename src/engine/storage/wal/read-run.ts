@@ -1,6 +1,6 @@
 import { ByteReader } from "../../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
 import { join, segmentName } from "../directory/directory-layout.ts";
 import type { FileHandle, FileSystem, OpenMode } from "../interface.ts";
@@ -9,8 +9,8 @@ import { readRecords } from "./record-codec.ts";
 import { readSegmentHeader, type SegmentHeader } from "./segment-header.ts";
 import type { SlotRun } from "./segment-index.ts";
 
-/** The log of one member. */
-export interface LogDirectory {
+/** The WAL of one member. */
+export interface WalDirectory {
   readonly fileSystem: FileSystem;
   /** The directory that contains the segments. */
   readonly directory: string;
@@ -21,13 +21,13 @@ export interface LogDirectory {
  * Reads the values of a run, in slot order. Stops before `maxBytes` is exceeded, but returns at least one. These bytes
  * were synced, so anything invalid in them throws `SYNOD_ERR_CORRUPT` (rule 14, corrupt disk).
  */
-export async function readRun(log: LogDirectory, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
-  const file = join(log.directory, segmentName(run.segment));
-  const bytes = await withSegment(log, run.segment, "read", (handle) => handle.read(run.offset, run.end - run.offset));
+export async function readRun(wal: WalDirectory, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
+  const file = join(wal.directory, segmentName(run.segment));
+  const bytes = await withSegment(wal, run.segment, "read", (handle) => handle.read(run.offset, run.end - run.offset));
   const newest = new Map<number, Uint8Array>();
   for (let at = 0; at < run.end - run.offset;) {
     const offset = run.offset + at;
-    const read = readBatch(bytes, { memberId: log.memberId, segment: run.segment, offset }, at);
+    const read = readBatch(bytes, { memberId: wal.memberId, segment: run.segment, offset }, at);
     if (read.kind !== "batch") throw corrupt(file, offset, read.kind === "bad" ? read.why : "a synced batch is gone");
     for (const record of decodeOrCorrupt(file, offset, () => contentsOf(read.batch).records))
       if (record.type === "accepted" || record.type === "learned") newest.set(record.slot, record.value);
@@ -47,7 +47,7 @@ export async function readRun(log: LogDirectory, run: SlotRun, maxBytes: number)
 
 /** Opens the file of a segment for `use`, and closes it afterwards. */
 export async function withSegment<T>(
-  { fileSystem, directory }: LogDirectory,
+  { fileSystem, directory }: WalDirectory,
   segment: number,
   mode: OpenMode,
   use: (handle: FileHandle) => Promise<T>,
@@ -61,7 +61,7 @@ export async function withSegment<T>(
 }
 
 /** Decodes the payload of a batch. Throws `DecodeError`. */
-export function contentsOf(batch: Batch): { header: SegmentHeader | null; records: LogRecord[] } {
+export function contentsOf(batch: Batch): { header: SegmentHeader | null; records: WalRecord[] } {
   const reader = new ByteReader(batch.payload);
   const header = batch.opensSegment ? readSegmentHeader(reader) : null;
   return { header, records: readRecords(reader, batch.recordCount) };

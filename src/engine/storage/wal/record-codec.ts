@@ -3,7 +3,7 @@ import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts
 import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { readBallot, readSlot, writeBallot } from "../../../paxos/encoding.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
 
 const PROMISED = 1;
 const CAMPAIGN = 2;
@@ -16,13 +16,13 @@ const PROBE = 6;
 const MAX_FIXED_BYTES = 64;
 
 /** Upper bound for the bytes that `writeRecord` writes for this record. */
-export function recordBytesBound(record: LogRecord): number {
+export function recordBytesBound(record: WalRecord): number {
   return record.type === "accepted" || record.type === "learned"
     ? MAX_FIXED_BYTES + record.value.length
     : MAX_FIXED_BYTES;
 }
 
-export function writeRecord(writer: ByteWriter, record: LogRecord): void {
+export function writeRecord(writer: ByteWriter, record: WalRecord): void {
   switch (record.type) {
     case "promised":
       writeBallot(writer.u8(PROMISED), record.ballot);
@@ -48,7 +48,7 @@ export function writeRecord(writer: ByteWriter, record: LogRecord): void {
 }
 
 /** Reads one record. Its value is a view of the input. Throws `DecodeError`. */
-export function readRecord(reader: ByteReader): LogRecord {
+export function readRecord(reader: ByteReader): WalRecord {
   const type = reader.u8();
   switch (type) {
     case PROMISED:
@@ -69,10 +69,10 @@ export function readRecord(reader: ByteReader): LogRecord {
 }
 
 /** Reads the `count` records that fill the rest of a batch. Throws `DecodeError`. */
-export function readRecords(reader: ByteReader, count: number): LogRecord[] {
+export function readRecords(reader: ByteReader, count: number): WalRecord[] {
   // A record has at least one byte.
   if (count > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
-  const records: LogRecord[] = [];
+  const records: WalRecord[] = [];
   for (let index = 0; index < count; index++) records.push(readRecord(reader));
   reader.end();
   return records;

@@ -1,15 +1,15 @@
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
 import { recordBytesBound, writeRecord } from "./record-codec.ts";
 
 /** The encoded records of one batch. */
 export interface EncodedRecords {
-  readonly records: readonly LogRecord[];
+  readonly records: readonly WalRecord[];
   readonly bytes: Uint8Array;
 }
 
 /** Encodes `records` with `writer`. The bytes stay in its buffer and are valid until its next use. */
-export function encodeRecords(records: readonly LogRecord[], writer: ByteWriter): EncodedRecords {
+export function encodeRecords(records: readonly WalRecord[], writer: ByteWriter): EncodedRecords {
   writer.reset();
   for (const record of records) writeRecord(writer, record);
   return { records, bytes: writer.view() };
@@ -17,7 +17,7 @@ export function encodeRecords(records: readonly LogRecord[], writer: ByteWriter)
 
 /** Records waiting for the current sync to finish. */
 export class RecordQueue {
-  #waiting: LogRecord[] = [];
+  #waiting: WalRecord[] = [];
   #waitingBytes = 0;
   /** Reused for each batch, so that encoding allocates no memory. */
   readonly #writer = new ByteWriter();
@@ -30,7 +30,7 @@ export class RecordQueue {
     return this.#waitingBytes;
   }
 
-  push(records: readonly LogRecord[]): void {
+  push(records: readonly WalRecord[]): void {
     for (const record of records) {
       this.#waiting.push(record);
       this.#waitingBytes += recordBytesBound(record);

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { assert } from "../../../base/codec/assert.ts";
 
 /**
- * The unit that a disk writes atomically. The last four bytes of each sector in the log are the tag of its batch. A tag
+ * The unit that a disk writes atomically. The last four bytes of each sector in the WAL are the tag of its batch. A tag
  * is never 0, so a sector that is all zero was never written, and any other sector identifies its batch.
  */
 export const SECTOR_BYTES = 512;

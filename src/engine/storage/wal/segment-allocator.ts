@@ -15,14 +15,14 @@ const SLOW_STEP_BYTES = 4 * ZERO_STEP_BYTES;
 /** How often to retry an allocation while the disk is full. */
 const RETRY_MS = 1_000;
 
-/** A preallocated log file: filled with zeros, with its contents, size and name durable. */
+/** A preallocated WAL file: filled with zeros, with its contents, size and name durable. */
 export interface BlankSegment {
   readonly segment: number;
   readonly file: FileHandle;
   readonly sizeBytes: number;
 }
 
-/** A part of a file in the log directory that must hold only zeros. `from` grows as the log is written. */
+/** A part of a file in the WAL directory that must hold only zeros. `from` grows as the WAL is written. */
 export interface BlankRange {
   readonly name: string;
   from: number;
@@ -39,7 +39,7 @@ export interface SegmentAllocatorOptions {
 }
 
 /**
- * Preallocates log segments by writing zeros. A later batch then changes neither the size nor the extents of the file,
+ * Preallocates WAL segments by writing zeros. A later batch then changes neither the size nor the extents of the file,
  * so its fdatasync has no metadata to write. The zeros also distinguish a sector that was never written from a damaged
  * one (rule 14, corrupt disk).
  *
@@ -103,7 +103,7 @@ export class SegmentAllocator {
   }
 
   /**
-   * Starts to allocate segment `segment` in the background, in steps of 1 MiB, so that the log does not stall when it
+   * Starts to allocate segment `segment` in the background, in steps of 1 MiB, so that the WAL does not stall when it
    * moves on to that segment.
    */
   prepare(segment: number): void {
@@ -224,13 +224,13 @@ export class SegmentAllocator {
     return { file, sizeBytes };
   }
 
-  /** Syncs in steps, so that no sync of the log waits behind a whole segment. */
+  /** Syncs in steps, so that no sync of the WAL waits behind a whole segment. */
   async #fillWithZeros(file: FileHandle, sizeBytes: number): Promise<void> {
     const { timers } = this.#options;
     let syncMs = 0;
     for (let at = 0; at < sizeBytes; at += ZERO_STEP_BYTES) {
       // A stop on a slow disk must not wait for the whole file. The next start allocates it again.
-      if (this.#closed && syncMs >= SLOW_SYNC_MS) throw new Error("The log is closed.");
+      if (this.#closed && syncMs >= SLOW_SYNC_MS) throw new Error("The WAL is closed.");
       const end = Math.min(at + ZERO_STEP_BYTES, sizeBytes);
       await file.write(ZEROS.subarray(0, end - at), at);
       if (syncMs >= SLOW_SYNC_MS && end < sizeBytes && end % SLOW_STEP_BYTES !== 0) continue;

@@ -1,6 +1,6 @@
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
 import { entrySlot } from "./wal-summary.ts";
 
 /** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
@@ -50,7 +50,7 @@ export class SegmentIndex {
   }
 
   /** Adds the next batch of the segment. */
-  add({ records, offset, end }: { records: readonly LogRecord[]; offset: number; end: number }): void {
+  add({ records, offset, end }: { records: readonly WalRecord[]; offset: number; end: number }): void {
     assert(offset >= this.#end, "the batches of a segment do not overlap");
     if (offset !== this.#end) this.#wholeFrom = offset;
     this.#end = end;

@@ -10,7 +10,7 @@ export interface SegmentEntry {
   readonly index: SegmentIndex;
 }
 
-/** The segments of the log, oldest first. */
+/** The segments of the WAL, oldest first. */
 export class SegmentList {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
@@ -119,7 +119,7 @@ export class SegmentList {
   /**
    * Deletes the oldest segments up to the first one that has an entry above `slot`. Segment `before` and later ones are
    * kept, because the durable header of `before` repeats the promises in the deleted segments (rule 21, promise
-   * outlives the log). Each deletion is durable before the next one, so that a crash leaves no gap in the log.
+   * outlives the log). Each deletion is durable before the next one, so that a crash leaves no gap in the WAL.
    */
   truncate(slot: number, before: number): Promise<void> {
     const through = Math.min(slot, Math.max(this.keptAbove, this.#suspectThrough));

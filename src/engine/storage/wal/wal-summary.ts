@@ -1,18 +1,18 @@
 import { type Ballot, maxBallot, ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
 
 /**
  * The member's promise, its last ballot round and the chosen prefix, according to all records so far. Each segment
  * header repeats them, so that old segments can be deleted (rule 21, promise outlives the log). No value ever
  * decreases.
  */
-export class LogSummary {
+export class WalSummary {
   promised: Ballot = ZERO_BALLOT;
   ownRound = 0;
   chosenThrough = 0 as Slot;
 
-  note(record: LogRecord): void {
+  note(record: WalRecord): void {
     switch (record.type) {
       case "promised":
       case "accepted":
@@ -39,6 +39,6 @@ export class LogSummary {
 }
 
 /** The slot of the entry in a record; 0 for a record without an entry. */
-export function entrySlot(record: LogRecord): number {
+export function entrySlot(record: WalRecord): number {
   return record.type === "accepted" || record.type === "learned" ? record.slot : 0;
 }

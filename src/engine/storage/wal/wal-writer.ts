@@ -2,12 +2,12 @@ import type { Timers } from "../../../base/time/clock.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { LogRecord } from "../../../paxos/records.ts";
-import { type Batch, batchBytes, encodeBatch, type LogPosition } from "./batch-codec.ts";
+import type { WalRecord } from "../../../paxos/records.ts";
+import { type Batch, batchBytes, encodeBatch, type WalPosition } from "./batch-codec.ts";
 import { join, segmentName } from "../directory/directory-layout.ts";
 import type { DurableWriter, FileHandle, StorageListener, WriteDone } from "../interface.ts";
-import type { LogSummary } from "./wal-summary.ts";
-import type { LogDirectory } from "./read-run.ts";
+import type { WalSummary } from "./wal-summary.ts";
+import type { WalDirectory } from "./read-run.ts";
 import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.ts";
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
 import { isNoSpace } from "../errors.ts";
@@ -16,22 +16,22 @@ import { SegmentIndex } from "./segment-index.ts";
 import type { SegmentList } from "./segment-list.ts";
 import { type BlankRange, type BlankSegment, SegmentAllocator } from "./segment-allocator.ts";
 
-/** On a full disk, log space counts as scarce when less than this fraction of a segment is left. */
+/** On a full disk, WAL space counts as scarce when less than this fraction of a segment is left. */
 const SCARCE_SHARE = 0.25;
 /** How often to retry a batch for which the disk has no space at all. */
 const SPACE_RETRY_MS = 500;
 
-export interface LogWriterOptions extends LogDirectory {
+export interface WalWriterOptions extends WalDirectory {
   readonly listener: StorageListener;
   readonly timers: Timers;
   readonly segmentBytes: number;
   readonly maxBatchBytes: number;
   readonly endMarkerAfterMs: number;
-  /** The summary of the existing log. */
-  readonly summary: LogSummary;
+  /** The summary of the existing WAL. */
+  readonly summary: WalSummary;
   readonly segments: SegmentList;
   /** Where the last completed sync ended, and the numbers of the next batch, record and segment. */
-  readonly synced: LogPosition;
+  readonly synced: WalPosition;
   readonly nextSequence: number;
   readonly nextRecord: number;
   readonly nextSegment: number;
@@ -61,17 +61,17 @@ interface PendingRepeat {
 }
 
 /**
- * Appends batches to the log with group commit: one write and one fdatasync at a time, while new records queue up for
+ * Appends batches to the WAL with group commit: one write and one fdatasync at a time, while new records queue up for
  * the next batch. A batch that does not fit into the current segment, or whose sync failed, opens a new segment.
  */
-export class LogWriter {
-  readonly #options: LogWriterOptions;
+export class WalWriter {
+  readonly #options: WalWriterOptions;
   readonly #allocator: SegmentAllocator;
   readonly #disk: DurableWriter;
   readonly #queue = new RecordQueue();
   readonly #sectors = new SectorBuffer();
   #current: CurrentSegment | null = null;
-  #synced: LogPosition;
+  #synced: WalPosition;
   #nextSequence: number;
   #nextRecord: number;
   #nextSegment: number;
@@ -90,7 +90,7 @@ export class LogWriter {
   #syncs = 0;
   #recordBytes = 0;
 
-  constructor(options: LogWriterOptions) {
+  constructor(options: WalWriterOptions) {
     this.#options = options;
     this.#allocator = new SegmentAllocator({ ...options, onDiskFull: (full) => options.listener.onDiskFull?.(full) });
     this.#disk = options.fileSystem.durableWriter();
@@ -137,10 +137,10 @@ export class LogWriter {
     return this.#allocator.renew();
   }
 
-  /** See `Storage.rewriteLog`. The records form one batch, so a crash leaves all of them or none. */
-  repeatAbove(slot: Slot, records: readonly LogRecord[]): Promise<void> {
-    assert(this.#repeat === null && !this.#closing, "an open log is rewritten once at a time");
-    if (this.#failed) return Promise.reject(new Error("The log has failed."));
+  /** See `Storage.rewriteWal`. The records form one batch, so a crash leaves all of them or none. */
+  repeatAbove(slot: Slot, records: readonly WalRecord[]): Promise<void> {
+    assert(this.#repeat === null && !this.#closing, "an open WAL is rewritten once at a time");
+    if (this.#failed) return Promise.reject(new Error("The WAL has failed."));
     const batch = { ...encodeRecords(records, new ByteWriter()), repeatsAbove: slot };
     this.#repeat = { batch, after: this.#appended, done: Promise.withResolvers() };
     this.#wake();
@@ -151,7 +151,7 @@ export class LogWriter {
    * Opens the first segment of this boot. `carried` are the recovered records of the last batch, whose sync may not
    * have completed; they are written again.
    */
-  async begin(carried: readonly LogRecord[]): Promise<void> {
+  async begin(carried: readonly WalRecord[]): Promise<void> {
     const batch = encodeRecords(carried, new ByteWriter());
     await this.#openSegment(batch);
     this.#advance(batch);
@@ -164,8 +164,8 @@ export class LogWriter {
    * Queues records; see `Storage.append`. After a failed sync they are dropped, because nothing can become durable
    * anymore.
    */
-  append(records: readonly LogRecord[], firstRecord: number): void {
-    assert(!this.#closing, "no record is appended to a closed log");
+  append(records: readonly WalRecord[], firstRecord: number): void {
+    assert(!this.#closing, "no record is appended to a closed WAL");
     assert(
       firstRecord === this.#appended + 1,
       () => `records have consecutive numbers (${firstRecord} after ${this.#appended})`,
@@ -286,7 +286,7 @@ export class LogWriter {
     }
   }
 
-  /** Resolves after `milliseconds`, or as soon as the log is closed. */
+  /** Resolves after `milliseconds`, or as soon as the WAL is closed. */
   #pause(milliseconds: number): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#options.timers.schedule(milliseconds, resolve);
@@ -385,7 +385,7 @@ export class LogWriter {
   }
 
   /**
-   * Schedules an end marker (an empty batch) to be written once the log is idle. Each batch proves that the one before
+   * Schedules an end marker (an empty batch) to be written once the WAL is idle. Each batch proves that the one before
    * it was synced. Without the end marker, damage to the last batch could look like a torn write (rule 14, corrupt
    * disk).
    */

@@ -1,5 +1,5 @@
 import { IDLE_PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
-import { zeroEndOfLog } from "../disk-damage.ts";
+import { zeroEndOfWal } from "../disk-damage.ts";
 import type { LifetimeCluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
@@ -70,14 +70,16 @@ async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mish
   fleet.tell(`${victim.label} ${MISHAPS[mishap]}`);
   if (mishap === "none") return;
   if (mishap === "damage") disk.damage();
-  if (mishap === "shortLog") zeroEndOfLog(disk.tamper(), fleet.world.random);
+  if (mishap === "shortLog") zeroEndOfWal(disk.tamper(), fleet.world.random);
   if (mishap === "rollback" && victim.copy !== null) disk.mount(victim.copy.files);
   victim.excuses.add(mishap === "rollback" ? "copied" : "corrupt");
   fleet.lost.add(victim.name);
   cluster.distrustDisks();
 }
 
-/** Unless its saved progress proves the rollback, a witness cannot tell a lost write from an ordinary overruled vote. */
+/**
+ * Unless its saved progress proves the rollback, a witness cannot tell a lost write from an ordinary overruled vote.
+ */
 async function knownChosen(witnesses: readonly Host[]): Promise<number> {
   const directories = await Promise.all(witnesses.map((host) => host.readDirectory()));
   return Math.max(...directories.map((directory) => directory?.knownChosen ?? 0));

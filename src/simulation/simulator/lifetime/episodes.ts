@@ -51,7 +51,7 @@ export async function initialMemberReturns(fleet: Fleet): Promise<void> {
 export async function rot(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const { random } = fleet.world;
   const victim = random.pick([cluster.leader as Host, random.pick(fleet.hosts)]);
-  const files = random.pick([/^data\/snapshots\/.*snap$/, /^data\/log\//, /^data\/\w+\.json$/]);
+  const files = random.pick([/^data\/snapshots\/.*snap$/, /^data\/wal\//, /^data\/\w+\.json$/]);
   fleet.tell(
     `${victim.label} gets a flipped bit in ${flipBit(victim.computer.disk.tamper(), files, random) ?? "no file"}`,
   );

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { replay } from "../../../../src/engine/member/apply/replay.ts";
 import { readDirectory } from "../../../../src/engine/member/disk/read-directory.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
-import type { LogRecord } from "../../../../src/paxos/records.ts";
+import type { WalRecord } from "../../../../src/paxos/records.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
@@ -11,7 +11,7 @@ import { ballot, Boot, DIRECTORY } from "../../storage/fixtures.ts";
 
 const CLOCK = { nowMs: () => 0, defer: setImmediate };
 
-function accepted(at: number, round: number, puts: number): LogRecord {
+function accepted(at: number, round: number, puts: number): WalRecord {
   const commands = Array.from({ length: puts }, () => put(`k${at}`, "v".repeat(500)));
   const value = encodeValue({ kind: "commands", origin: ballot(round), commands });
   return { type: "accepted", slot: slot(at), ballot: ballot(round), value };
@@ -58,7 +58,7 @@ it.each([0, 1, 2, 3, 4])(
   async (nth) => {
     const { disk } = await writeLog();
     let reads = 0;
-    disk.fail = ({ kind, path }) => kind === "read" && path.endsWith("05.log") && ++reads === nth;
+    disk.fail = ({ kind, path }) => kind === "read" && path.endsWith("05.wal") && ++reads === nth;
     const { state, knownChosen, missing } = await readDirectory(disk.fileSystem(), DIRECTORY, STORE);
     expect(reads).toBeGreaterThan(nth);
     expect([state.revision, knownChosen, missing]).toEqual([101, 97, []]);

@@ -13,7 +13,7 @@ it.each(CASES)("a salvage admits every loss and changes nothing if the %s is %s"
   const reading = readDirectory(disk.fileSystem(), DIRECTORY, STORE);
   if (file === "snapshot" && kind !== "flipped")
     return expect(reading).rejects.toThrow(/cannot be salvaged. The snapshot of slot 2 is lost/);
-  const { state, handle, missing, logDamaged } = await reading;
+  const { state, handle, missing, walDamaged } = await reading;
   const keys = listKeys(state).items.map(({ key }) => new TextDecoder().decode(key));
   const claimed = Array.from({ length: handle.slot }, (_, index) => index + 1).filter(
     (at) => !missing.some((lost) => lost === at),
@@ -21,7 +21,7 @@ it.each(CASES)("a salvage admits every loss and changes nothing if the %s is %s"
   expect(keys).toEqual(claimed.map((at) => `k${at}`));
   const hasEntries = /(oldest|middle|newest) segment/.test(file);
   expect(keys.length).toBeGreaterThanOrEqual(hasEntries ? (kind === "flipped" ? 8 : 6) : 9);
-  if (hasEntries) expect(logDamaged).toBe(true);
+  if (hasEntries) expect(walDamaged).toBe(true);
   expect(disk.count((call) => !/^(open|read|size|close|list)/.test(call.kind))).toBe(0);
 });
 
@@ -45,7 +45,7 @@ it("a salvage reads a segment page by page if the disk fails to read all of it",
   const disk = (await storedMember()).disk.clone();
   const segment = FILES["middle segment"](disk);
   disk.fail = (call) => call.kind === "read" && call.path === segment && disk.trace.at(-2)?.kind === "size";
-  expect(await readDirectory(disk.fileSystem(), DIRECTORY, STORE)).toMatchObject({ logDamaged: true, missing: [] });
+  expect(await readDirectory(disk.fileSystem(), DIRECTORY, STORE)).toMatchObject({ walDamaged: true, missing: [] });
 });
 
 it("a salvage does not give up a segment that it merely has no permission to read", async () => {

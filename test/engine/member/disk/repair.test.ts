@@ -108,7 +108,7 @@ describe("a repair", () => {
 
   it("keeps votes that wait for the disk when it begins, and votes that come later", async () => {
     const { disk, lone, accept, pass } = await foundDamage("oldest segment", "zeroed");
-    const sync = disk.hold(({ kind, path }) => kind === "datasync" && path.endsWith(".log"));
+    const sync = disk.hold(({ kind, path }) => kind === "datasync" && path.endsWith(".wal"));
     for (const at of [10, 11]) await accept(at, 7);
     await pass(1);
     await accept(12, 7);
@@ -193,7 +193,7 @@ describe("a repair", () => {
 
   it("ends when the log fails, so that the member can stop", async () => {
     const { disk, lone, pass } = await foundDamage("oldest segment", "zeroed");
-    disk.fail = ({ kind, path }) => kind === "datasync" && path.endsWith(".log");
+    disk.fail = ({ kind, path }) => kind === "datasync" && path.endsWith(".wal");
     await pass(1);
     expect(lone.warnings).toHaveLength(1);
     await lone.member.stop();

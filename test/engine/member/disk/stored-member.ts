@@ -51,7 +51,7 @@ function bound(storage: Storage): Partial<Storage> {
     "stats",
     "scrub",
     "beginRepair",
-    "rewriteLog",
+    "rewriteWal",
   ] as const;
   return {
     ...Object.fromEntries(names.map((name) => [name, storage[name].bind(storage)])),

@@ -38,17 +38,17 @@ it("a member fetches a snapshot from another peer once the first has not answere
 const GIB = 1024 ** 3;
 
 it.each([
-  { logBytes: 1_000, snapshotBytes: 9, full: false, kept: [5, 3] },
-  { logBytes: GIB, snapshotBytes: GIB, full: false, kept: [5, 3] },
-  { logBytes: GIB, snapshotBytes: 9, full: false, kept: [5, null] },
-  { logBytes: 1_000, snapshotBytes: 9, full: true, kept: [5, null] },
+  { walBytes: 1_000, snapshotBytes: 9, full: false, kept: [5, 3] },
+  { walBytes: GIB, snapshotBytes: GIB, full: false, kept: [5, 3] },
+  { walBytes: GIB, snapshotBytes: 9, full: false, kept: [5, null] },
+  { walBytes: 1_000, snapshotBytes: 9, full: true, kept: [5, null] },
 ])(
   "a snapshot never waits for peers, and the disk keeps their log while it has room: %j",
   async ({ kept, ...later }) => {
     let attempts = 0;
     let lagging: number | null = null;
     const told: unknown[] = [];
-    const stats = { bytesSinceSnapshot: GIB, recordsSinceSnapshot: 0, logBytes: 0, snapshotBytes: 9, full: false };
+    const stats = { bytesSinceSnapshot: GIB, recordsSinceSnapshot: 0, walBytes: 0, snapshotBytes: 9, full: false };
     const reader = { handle: snapshotHandle(5), size: 9, read: async () => new Uint8Array() };
     const storage = {
       stats: () => stats,

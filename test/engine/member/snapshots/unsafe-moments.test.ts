@@ -24,7 +24,7 @@ function memberWith({ canSnapshot = true, enter }: Moment) {
     stats: () => ({ full: false, snapshotBytes: 0 }),
     progress: { save: async () => {} },
     beginRepair: async () => {},
-    rewriteLog: async () => void written.push("log"),
+    rewriteWal: async () => void written.push("log"),
     writeSnapshot: async () => void written.push("snapshot"),
   };
   const context = {
@@ -53,7 +53,7 @@ const OCCASIONS: Record<string, (member: ReturnType<typeof memberWith>) => unkno
       fake(() => ({})),
       fake(() => ({})),
     );
-    repair.found(corrupt("1.log", 0, "wrong"));
+    repair.found(corrupt("1.wal", 0, "wrong"));
     return repair.stop();
   },
 };

@@ -58,7 +58,7 @@ describe("a directory that was reset", () => {
 
   it("keeps the files that the member did not write", async () => {
     const { disk, memberId } = await usedDirectory(false);
-    const mine = ["notes.tmp", "log/app.log", "snapshots/photo.png"].map((name) => `${DIRECTORY}/${name}`);
+    const mine = ["notes.tmp", "wal/app.log", "snapshots/photo.png"].map((name) => `${DIRECTORY}/${name}`);
     for (const path of mine) disk.plant(path, text("keep"));
     await commitReset(disk.fileSystem(), DIRECTORY);
     expect(await ownerOf(disk, memberId)).toBe("new");

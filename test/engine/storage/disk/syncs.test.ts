@@ -58,7 +58,9 @@ async function save(files: FileSystem, path: string, bytes: Uint8Array): Promise
   await replaceFile(files, join(path, "file"), (file) => file.write(bytes, 0));
 }
 
-/** The ways to a real disk, except the thread of the log. Each stores the bytes in a directory that does not exist yet. */
+/**
+ * The ways to a real disk, except the thread of the WAL. Each stores the bytes in a directory that does not exist yet.
+ */
 const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>> = {
   "a file of a command": (path, bytes) => save(new NodeFileSystem(), path, bytes),
   "a file of a member": async (path, bytes) => {

@@ -74,7 +74,7 @@ it("lets a reader finish after a newer snapshot has replaced its own", async () 
   await reader?.close();
 });
 
-it("ignores log entries that the snapshot covers, and keeps later ones", async () => {
+it("ignores WAL entries that the snapshot covers, and keeps later ones", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(accepted(1, 1, "old"), accepted(5, 1, "old"), accepted(6, 2, "new"), chosen(3));
@@ -134,7 +134,7 @@ it("deletes older snapshots and segments only after the new one is synced, verif
     "rename snapshots/5.snap.tmp",
     "syncDirectory snapshots",
     "remove snapshots/1.snap",
-    "remove log/0000000001.log",
+    "remove wal/0000000001.wal",
   ].map((step) => steps.indexOf(step));
   expect(order).toEqual(order.toSorted((a, b) => a - b));
   expect(order.every((index) => index >= 0)).toBe(true);

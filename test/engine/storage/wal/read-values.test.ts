@@ -4,7 +4,7 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { accepted, Boot, chosen, learned, snapshotHandle, stream, text } from "../fixtures.ts";
 
-const FIRST_SEGMENT = "/data/log/0000000001.log";
+const FIRST_SEGMENT = "/data/wal/0000000001.wal";
 
 async function read(boot: Boot, from: number, through: number, maxBytes = Infinity): Promise<string[]> {
   const values = await boot.storage.readValues(slot(from), slot(through), maxBytes);

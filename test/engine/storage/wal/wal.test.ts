@@ -13,8 +13,8 @@ import {
 } from "../fixtures.ts";
 import { type Operation, SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 
-const logSync = ({ kind, path }: Operation): boolean => kind === "datasync" && path.endsWith("1.log");
-const logWrite = ({ kind, path }: Operation): boolean => kind === "write" && path.endsWith("1.log");
+const walSync = ({ kind, path }: Operation): boolean => kind === "datasync" && path.endsWith("1.wal");
+const walWrite = ({ kind, path }: Operation): boolean => kind === "write" && path.endsWith("1.wal");
 
 it("recovers all records after a restart", async () => {
   const disk = new SimulatedDisk();
@@ -56,15 +56,15 @@ it("recovers a record after a power loss once it was reported durable", async ()
 it("makes all records that arrive during a sync durable with one further sync (group commit)", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
-  const held = disk.hold(logSync);
+  const held = disk.hold(walSync);
   boot.append(promised(1));
   await held.reached;
   for (let round = 2; round <= 50; round++) boot.append(promised(round));
-  const before = disk.count(logSync);
+  const before = disk.count(walSync);
   held.release();
   await boot.recorder.reached(50);
   expect(boot.recorder.durableCalls).toEqual([1, 50]);
-  expect(disk.count(logSync) - before).toBe(1);
+  expect(disk.count(walSync) - before).toBe(1);
   expect(boot.recorder.samples.map(({ records }) => records)).toEqual([1, 49]);
 });
 
@@ -79,7 +79,7 @@ it("puts appends of the same turn into one batch", async () => {
 it("reports a record as durable only after its sync", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
-  const held = disk.hold(logSync);
+  const held = disk.hold(walSync);
   boot.append(promised(1));
   await held.reached;
   await new Promise((resolve) => setImmediate(resolve));
@@ -96,7 +96,7 @@ it("writes a batch only after the sync of the previous one", async () => {
     await undefined;
   }
   await boot.recorder.reached(20);
-  const calls = disk.trace.filter((operation) => logWrite(operation) || logSync(operation)).map(({ kind }) => kind);
+  const calls = disk.trace.filter((operation) => walWrite(operation) || walSync(operation)).map(({ kind }) => kind);
   expect(calls.filter((_, index) => index % 2 === 0).every((kind) => kind === "write")).toBe(true);
   expect(calls.filter((_, index) => index % 2 === 1).every((kind) => kind === "datasync")).toBe(true);
 });
@@ -118,7 +118,7 @@ it("accepts a record that is larger than a segment", async () => {
   expect(entries.map(({ value }) => value.length)).toEqual([20_000, 4]);
 });
 
-it("confirms the sync of the last batch once when the log is idle", async () => {
+it("confirms the sync of the last batch once when the WAL is idle", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(promised(1));
@@ -137,7 +137,7 @@ it("keeps the promise and the own round when old segments are deleted (rule 21, 
   expect(boot.storage.stats().segments).toBeGreaterThan(3);
   await boot.storage.writeSnapshot(snapshotHandle(29), stream(new Uint8Array(10)));
   expect(boot.storage.stats().segments).toBe(1);
-  expect(disk.paths().some((path) => path.endsWith("0000000001.log"))).toBe(false);
+  expect(disk.paths().some((path) => path.endsWith("0000000001.wal"))).toBe(false);
   disk.losePower(0);
   const { recovered } = await Boot.start(disk);
   expect(recovered).toMatchObject({ promised: ballot(9), ownRound: 8, chosenThrough: 30 });
@@ -159,7 +159,7 @@ it("deletes a segment only after the header of the next one is durable", async (
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(promised(9), accepted(1, 2, new Uint8Array(7000)));
-  const isHeader = ({ kind, path }: Operation): boolean => kind === "datasync" && path.endsWith("2.log");
+  const isHeader = ({ kind, path }: Operation): boolean => kind === "datasync" && path.endsWith("2.wal");
   while (disk.count(isHeader) === 0) await undefined;
   const held = disk.hold(isHeader);
   boot.append(accepted(2, 2, new Uint8Array(7000)));
@@ -173,7 +173,7 @@ it("writes a batch to a new segment when its sync fails, and reports it as durab
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(accepted(1, 1, "before"));
-  disk.fail = logSync;
+  disk.fail = walSync;
   await boot.keep(accepted(2, 1, "rewritten"));
   disk.fail = () => false;
   await boot.keep(accepted(3, 1, "after"));
@@ -215,7 +215,7 @@ it("writes a batch again at the next start when its sync failed and only the pag
 it("makes everything that a start reads durable before the start completes (rule 5b, sync what was read)", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
-  const held = disk.hold(logSync);
+  const held = disk.hold(walSync);
   boot.append(promised(7));
   await held.reached;
   disk.kill();
@@ -232,7 +232,7 @@ it("leaves no old segments behind after many restarts", async () => {
     if (restart % 3 === 0) disk.kill();
     else await boot.storage.close();
   }
-  expect(disk.paths().filter((path) => path.endsWith(".log")).length).toBeLessThanOrEqual(3);
+  expect(disk.paths().filter((path) => path.endsWith(".wal")).length).toBeLessThanOrEqual(3);
 });
 
 it("counts the records of a directory across restarts", async () => {
@@ -254,11 +254,11 @@ it("writes queued records before it closes", async () => {
   expect((await Boot.start(disk)).recovered.promised).toEqual(ballot(5));
 });
 
-it("leaves no gap in the log when the deletion of a segment fails", async () => {
+it("leaves no gap in the WAL when the deletion of a segment fails", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   for (let at = 1; at <= 5; at++) await boot.keep(accepted(at, 1, new Uint8Array(7000)));
-  disk.fail = ({ kind, path }) => kind === "remove" && path.endsWith("1.log");
+  disk.fail = ({ kind, path }) => kind === "remove" && path.endsWith("1.wal");
   await expect(boot.storage.writeSnapshot(snapshotHandle(2), stream())).rejects.toThrow("EIO");
   disk.fail = () => false;
   await boot.storage.writeSnapshot(snapshotHandle(4), stream());
