@@ -11,7 +11,7 @@ import {
   RECOVERED_DIRECTORY,
   SNAPSHOT_DIRECTORY,
   SWAP_FILE,
-  USURPER_FILE,
+  CLUSTER_ID_MISMATCH_FILE,
 } from "../../engine/storage/directory/directory-layout.ts";
 import { isResetPending } from "../../engine/storage/directory/directory-swap.ts";
 import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
@@ -63,7 +63,7 @@ async function listFiles(fileSystem: FileSystem, directory: string): Promise<str
 async function hasData(fileSystem: FileSystem, directory: string, paths: readonly string[]): Promise<boolean> {
   const has = (name: string): boolean => paths.some((path) => path.split("/")[0] === name);
   if (has(SWAP_FILE)) return !(await isResetPending(fileSystem, directory));
-  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), USURPER_FILE, SNAPSHOT_DIRECTORY].some(has)) return true;
+  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), CLUSTER_ID_MISMATCH_FILE, SNAPSHOT_DIRECTORY].some(has)) return true;
   if (!has(WAL_DIRECTORY)) return false;
   // The bootstrap record may be lost, so the other files must agree.
   const owner = await readIdentity(fileSystem, directory);

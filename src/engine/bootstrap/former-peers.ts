@@ -7,7 +7,7 @@ import { ageMs } from "../storage/directory/origin.ts";
  * A member that bootstrapped alone stops if it finds its former cluster within this time. Later, it may hold too many
  * writes to give up. The time does not depend on the speed of disks or links.
  */
-export const PROBATION_MS = 10 * 60_000;
+export const MISMATCH_WINDOW_MS = 10 * 60_000;
 
 /** A member has dialed this one. It has proved the key or its certificate, if this member requires one. */
 export interface Call {
@@ -32,8 +32,8 @@ export function describeCaller({ name, cluster }: Call): string {
 }
 
 /** Whether the cluster is new enough to stop for a former peer. The age is negative if the clock was set back. */
-export function isOnProbation(clusterAgeMs: number): boolean {
-  return Math.abs(clusterAgeMs) < PROBATION_MS;
+export function isInMismatchWindow(clusterAgeMs: number): boolean {
+  return Math.abs(clusterAgeMs) < MISMATCH_WINDOW_MS;
 }
 
 export function isStillAlone(configuration: Configuration): boolean {
@@ -52,7 +52,7 @@ export function reasonToStop(
   wallMs: number,
   wasStopped = false,
 ): string | null {
-  const isYoung = wasStopped || isOnProbation(ageMs(origin, wallMs));
+  const isYoung = wasStopped || isInMismatchWindow(ageMs(origin, wallMs));
   // An etcd snapshot names no cluster, so after an import any dialer may belong to the cluster that it came from.
   const isAncestor = origin.how === "imported" || origin.ancestors.some((one) => one.cluster === call.cluster);
   if (!isStillAlone(configuration) || !isYoung || call.cluster === cluster || isAncestor) return null;

@@ -63,7 +63,10 @@ export interface JoinerParts extends Pace {
   nowMs(): number;
   /** Milliseconds since 1970. */
   wallMs(): number;
-  /** Whether an earlier process stopped as a second cluster, and this one is still on probation. */
+  /**
+   * Whether an earlier process stopped as a second cluster, and the window in which this one checks again is still
+   * open.
+   */
   wasStopped?(): boolean;
   /** Fences this member until it restarts. */
   stopServing(reason: string): void;

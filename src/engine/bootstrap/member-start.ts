@@ -48,7 +48,7 @@ export class MemberStart {
     const { identity, peers, note, member, isFenced, signal } = parts;
     const record = parts.record();
     const isActive = (): boolean => signal?.aborted !== true && !isFenced() && member()?.status.has("removed") !== true;
-    const stopServing = (reason: string): void => this.fence({ kind: "usurper", reason });
+    const stopServing = (reason: string): void => this.fence({ kind: "clusterIdMismatch", reason });
     this.#joiner =
       peers &&
       new Joiner({

@@ -1,7 +1,7 @@
 import type { Members, Status } from "../cluster/types.ts";
 import type { RestoreNote } from "../storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { isOnProbation } from "./former-peers.ts";
+import { isInMismatchWindow } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./preconditions.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
@@ -149,7 +149,7 @@ export class Gatherer {
    * `reasonToStop`, this member stops only while its cluster is new and has no other member.
    */
   async #watchBystanders(): Promise<null> {
-    const isYoung = isOnProbation(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
+    const isYoung = isInMismatchWindow(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
     if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
     const rival = (await this.#findUnlisted()).find((report) => this.#isTwin(report));
     const { members, removed, pending } = await this.#parts.membership.members();

@@ -180,11 +180,11 @@ export interface Status {
   };
   readonly peers: readonly PeerStatus[];
   /**
-   * Why the member has fenced itself, or null. A restart can clear a `disk` or `usurper` fence. A member that is
-   * `corrupt`, `copied` or `forked` never votes again under this id.
+   * Why the member has fenced itself, or null. A restart can clear a `disk` or `clusterIdMismatch` fence. A member that
+   * is `corrupt`, `copied` or `forked` never votes again under this id.
    */
   readonly fence: {
-    readonly kind: "corrupt" | "copied" | "forked" | "usurper" | "disk";
+    readonly kind: "corrupt" | "copied" | "forked" | "clusterIdMismatch" | "disk";
     readonly reason: string;
     /** For a data directory that is an old copy: the highest slot that it knows to be chosen. */
     readonly chosen?: number;

@@ -38,7 +38,7 @@ export interface MemberSample extends Readonly<Record<PlainGauge, number | boole
   /** The name of the member's gravest health problem, or null if it is ready. */
   readonly problem: string | null;
   /** Why the member is fenced, or null if it is not. */
-  readonly fence: "corrupt" | "copied" | "forked" | "usurper" | "disk" | null;
+  readonly fence: "corrupt" | "copied" | "forked" | "clusterIdMismatch" | "disk" | null;
   readonly peers: readonly PeerSample[];
   /** The lengths of the bounded queues, by name. */
   readonly queues: Readonly<Record<string, number>>;

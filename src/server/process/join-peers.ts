@@ -9,7 +9,7 @@ import type { FileSystem, MemberDirectory } from "../../engine/storage/interface
 import type { PeerCalls } from "../../engine/bootstrap/joiner.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { Fence } from "../../engine/storage/directory/fence-file.ts";
-import type { Probation } from "./probation.ts";
+import type { MismatchWindow } from "./cluster-id-mismatch.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
@@ -42,7 +42,7 @@ export interface JoinParts {
   readonly fetch: Fetch;
   readonly log: Logger;
   readonly signal: AbortSignal;
-  readonly probation: Probation;
+  readonly mismatchWindow: MismatchWindow;
   reportFence(fence: Fence): void;
 }
 
@@ -61,7 +61,7 @@ export function createStart(parts: JoinParts): MemberStart {
     hasKey: settings.keys !== null,
     // No peer can remember a port that the kernel has just picked.
     listenMs: "port" in settings.address && settings.address.port === 0 ? 0 : LISTEN_MS,
-    wasStopped: () => parts.probation.isRenewed,
+    wasStopped: () => parts.mismatchWindow.isRenewed,
     note,
     save: (next) => saveNote(fileSystem, data, next),
     forget: () => removeNote(fileSystem, data),

@@ -25,7 +25,7 @@ import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
 import type { MemberService, ServiceParts } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
-import { Probation } from "./probation.ts";
+import { MismatchWindow } from "./cluster-id-mismatch.ts";
 import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
@@ -102,9 +102,9 @@ export async function startMember<S extends MemberService>(
       directory = await openDirectory(options, machine, fileSystem, disk, log);
       await plugin?.afterDirectoryOpens(parts);
       const note = "fence" in directory ? null : await loadNote(fileSystem, options.data, directory);
-      const probation = new Probation(fileSystem, options.data);
-      if (!("fence" in directory)) await probation.load();
-      return await new MemberProcess({ ...parts, directory, note, probation }, createService).start();
+      const mismatchWindow = new MismatchWindow(fileSystem, options.data);
+      if (!("fence" in directory)) await mismatchWindow.load();
+      return await new MemberProcess({ ...parts, directory, note, mismatchWindow }, createService).start();
     } catch (error) {
       await Promise.resolve(directory?.close()).finally(() => pinned.close());
       throw error;
@@ -122,7 +122,7 @@ interface ProcessParts<S> extends DirectoryParts {
   readonly pinned: PinnedDirectory;
   readonly directory: Directory;
   readonly note: RestoreNote | null;
-  readonly probation: Probation;
+  readonly mismatchWindow: MismatchWindow;
   readonly disk: DiskRelay;
 }
 
@@ -214,7 +214,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   #startMonitors(): void {
-    const { settings, pinned, probation, options, limits, log } = this.#parts;
+    const { settings, pinned, mismatchWindow, options, limits, log } = this.#parts;
     limits.start();
     this.#monitors.push(
       followKeys(settings.keys, options.keyDir, log),
@@ -222,7 +222,7 @@ class MemberProcess<S extends MemberService> {
       systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
       monitorDirectory(pinned),
     );
-    if (probation.isRenewed) this.#monitors.push(probation.monitor(systemClock, this.#service));
+    if (mismatchWindow.isRenewed) this.#monitors.push(mismatchWindow.monitor(systemClock, this.#service));
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
   }
 
@@ -233,8 +233,8 @@ class MemberProcess<S extends MemberService> {
   }
 
   #listenForFormerPeers(): void {
-    const { directory, settings, probation } = this.#parts;
-    if (settings.peers === null || (directory.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
+    const { directory, settings, mismatchWindow } = this.#parts;
+    if (settings.peers === null || (directory.bootstrap !== null && !mismatchWindow.isRenewed) || this.#transport !== null)
       return;
     this.#transport = createListener(directory.identity, settings.keys, (frame) => this.#onCall(frame));
     this.#transport.start();

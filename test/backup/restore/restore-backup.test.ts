@@ -92,7 +92,7 @@ it.each([
   ["snapshots/1.snap", false],
   ["fenced.json", false],
   ["forked.json", false],
-  ["usurper.json", false],
+  ["cluster-id-mismatch.json", false],
   ["identity.json", false],
 ])("with other bytes in %s, it takes the directory of a member that waited: %s", async (path, takes) => {
   const files = new FlippedFiles(new Map()).fileSystem();

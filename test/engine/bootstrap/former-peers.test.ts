@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { newBootstrapRecord, type Inheritance } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
-import { type Call, isFormerPeer, PROBATION_MS, reasonToStop } from "../../../src/engine/bootstrap/former-peers.ts";
+import { type Call, isFormerPeer, MISMATCH_WINDOW_MS, reasonToStop } from "../../../src/engine/bootstrap/former-peers.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
@@ -23,10 +23,10 @@ function after(cluster: string, from?: Inheritance): Inheritance {
 }
 
 it.each<[boolean, string, Case]>([
-  [true, "a former peer calls in time", { ageMs: PROBATION_MS - 1 }],
+  [true, "a former peer calls in time", { ageMs: MISMATCH_WINDOW_MS - 1 }],
   [true, "it was recovered from an unrelated cluster", { from: after(OTHER) }],
-  [false, "ten minutes have passed", { ageMs: PROBATION_MS }],
-  [false, "its clock went far back", { ageMs: -PROBATION_MS }],
+  [false, "ten minutes have passed", { ageMs: MISMATCH_WINDOW_MS }],
+  [false, "its clock went far back", { ageMs: -MISMATCH_WINDOW_MS }],
   [false, "the caller dials its present id", { call: { dialled: SELF.id } }],
   [false, "the caller lists another address", { call: { to: "elsewhere:1" } }],
   [false, "the caller is of its own cluster", { call: { cluster: OWN } }],

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
 import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
-import { type Call, PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
+import { type Call, MISMATCH_WINDOW_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/bootstrap/joiner.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
@@ -194,7 +194,7 @@ it.each([true, false])(
     await play([{}], {
       duringSurvey: [CALL],
       record: () => record,
-      wallMs: () => 2 * PROBATION_MS,
+      wallMs: () => 2 * MISMATCH_WINDOW_MS,
       wasStopped: () => was,
       stopServing: () => void (stops = true),
     });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
-import { PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
+import { MISMATCH_WINDOW_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
 import { Gatherer } from "../../../src/engine/bootstrap/restore-coordinator.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
@@ -121,13 +121,13 @@ it.each<[string, boolean, Case]>([
 it.each<[string, string, Case]>([
   ["another restore serves", "stop", { second: TWIN }],
   ["another restore waits", "", { second: { ...TWIN, leader: null } }],
-  ["another restore has stopped", "", { second: { ...TWIN, fence: { kind: "usurper", reason: "second cluster" } } }],
+  ["another restore has stopped", "", { second: { ...TWIN, fence: { kind: "clusterIdMismatch", reason: "second cluster" } } }],
   ["an empty cluster serves", "", { second: { ...TWIN, origin: bootstrappedAt(0) } }],
   ["an ancestor serves", "", { second: { ...TWIN, cluster: "old" } }],
   ["the list leads to itself", "", { second: { ...TWIN, cluster: "new" } }],
   ["it does not know its members yet", "", { second: TWIN, list: { pending: null } }],
   ["it has grown", "forget", { second: TWIN, list: { members: [VOTER, LEARNER] } }],
-  ["ten minutes have passed", "forget", { second: TWIN, nowMs: PROBATION_MS }],
+  ["ten minutes have passed", "forget", { second: TWIN, nowMs: MISMATCH_WINDOW_MS }],
 ])("a running cluster of one finds that %s: '%s'", async (_, steps, found) => {
   expect(await round({ releasedAtMs: 0 }, found)).toBe(steps);
 });
@@ -145,7 +145,7 @@ it.each<[string, string | null, Partial<MemberEntry> | null]>([
 });
 
 it("a member that has stopped as a second cluster asks again before it serves, at any age", async () => {
-  const later = { wasStopped: true, nowMs: 2 * PROBATION_MS };
+  const later = { wasStopped: true, nowMs: 2 * MISMATCH_WINDOW_MS };
   expect(await round({ releasedAtMs: 0 }, { ...later, second: TWIN })).toMatch("would begin a second cluster");
   expect(await round({ releasedAtMs: 0 }, later)).toMatch(BEGINS);
 });

@@ -98,7 +98,7 @@ describe("a member may not be reset", () => {
   });
 });
 
-describe.each(["corrupt", "copied", "usurper"] as const)("a member that is fenced as %s", (kind) => {
+describe.each(["corrupt", "copied", "clusterIdMismatch"] as const)("a member that is fenced as %s", (kind) => {
   const fence = { kind, reason: "" };
   const all = view({}, [1, 2, 3]);
   const withSecond = (over: object) =>

@@ -40,7 +40,7 @@ test("a first member that lost its directory never serves beside the members tha
   await alone.ended;
 
   // Each restart asks again.
-  await m0.start().says(/"usurper".*began a second cluster/);
+  await m0.start().says(/"clusterIdMismatch".*began a second cluster/);
   await Promise.all([m0.kill(), m1.kill()]);
   await m0.start().says(READY);
   expect(await m0.call("kv/range", KEY)).toMatchObject({ kvs: [{ value: btoa("ben") }] });

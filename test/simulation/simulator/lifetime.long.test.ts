@@ -22,7 +22,7 @@ it(
     }
     const expected = Object.entries({
       offer: ["bootstrapped", "recovered", "restored"],
-      fence: ["corrupt", "copied", "forked", "usurper"],
+      fence: ["corrupt", "copied", "forked", "clusterIdMismatch"],
       outcome: ["fork", "inherited-lease"],
       effect: ["repaired"],
       intruder: ["live-old-self", "no-key", "other-address", "removed"],

@@ -10,7 +10,7 @@ export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as 
  * Records that the member stopped as a second cluster. It is no permanent fence, but the next start checks for the
  * first cluster before it serves.
  */
-export const USURPER_FILE = "usurper.json";
+export const CLUSTER_ID_MISMATCH_FILE = "cluster-id-mismatch.json";
 export const SOCKETS_FILE = "sockets.json";
 export const PROGRESS_FILE = "progress.json";
 export const RESTORE_FILE = "restoring.json";
@@ -31,7 +31,7 @@ const SNAPSHOT_PATTERN = /^(0|[1-9]\d{0,15})\.snap$/;
 /** The directory with a member's old data after a recovery. */
 export const BACKUP_PATTERN = /^replaced-[0-9a-f]{8}$/;
 const MEMBER_FILE =
-  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|usurper|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
+  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|cluster-id-mismatch|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
 
 /**
  * Whether `path`, relative to the data directory, is one of the files that a member writes. Only such files may ever be

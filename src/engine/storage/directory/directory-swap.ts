@@ -12,7 +12,7 @@ import {
   RESTORE_FILE,
   SNAPSHOT_DIRECTORY,
   SWAP_FILE,
-  USURPER_FILE,
+  CLUSTER_ID_MISMATCH_FILE,
 } from "./directory-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
@@ -21,7 +21,7 @@ const INVALID = "this is not a valid swap note";
 
 const DOCUMENTS = [
   ...Object.values(FENCE_FILES),
-  USURPER_FILE,
+  CLUSTER_ID_MISMATCH_FILE,
   PROGRESS_FILE,
   RESTORE_FILE,
   BOOTSTRAP_FILE,

@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { FENCE_FILES, join, USURPER_FILE } from "./directory-layout.ts";
+import { FENCE_FILES, join, CLUSTER_ID_MISMATCH_FILE } from "./directory-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
 
@@ -9,11 +9,11 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  * - `corrupt`: its data is damaged. Permanent.
  * - `copied`: its directory is a copy, or was restored from a backup. Permanent.
  * - `forked`: its log differs from the cluster's. Permanent, and only a person may delete the directory.
- * - `usurper`: it began a cluster alone, at an address that another cluster still lists. A restart checks again.
+ * - `clusterIdMismatch`: it began a cluster alone, at an address that another cluster still lists. A restart checks again.
  * - `disk`: a write or sync failed, the directory has gone, or a user's code cannot rebuild the state. Ends with a
  *   restart, which syncs everything that it reads (rule 5b, sync what was read).
  */
-export const FENCE_KINDS = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
+export const FENCE_KINDS = ["corrupt", "copied", "forked", "clusterIdMismatch", "disk"] as const;
 export type FenceKind = (typeof FENCE_KINDS)[number];
 
 export interface Fence {
@@ -26,7 +26,7 @@ export interface Fence {
 /** Saves the fence for the next start. Keeps the reason of an earlier fence. */
 export async function saveFence(fileSystem: FileSystem, directory: string, fence: Fence): Promise<void> {
   if ((await readFence(fileSystem, directory)) !== null) return;
-  const name = fence.kind === "usurper" ? USURPER_FILE : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
+  const name = fence.kind === "clusterIdMismatch" ? CLUSTER_ID_MISMATCH_FILE : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
   await writeSealed(fileSystem, join(directory, name), { ...fence });
 }
 

@@ -92,7 +92,7 @@ export const status = shape<Status>(
     peers: listOf(peer),
     fence: orNull(
       shape<NonNullable<Status["fence"]>>(
-        { kind: oneOf("corrupt", "copied", "forked", "usurper", "disk"), reason: text, chosen: integer },
+        { kind: oneOf("corrupt", "copied", "forked", "clusterIdMismatch", "disk"), reason: text, chosen: integer },
         ["chosen"],
       ),
     ),

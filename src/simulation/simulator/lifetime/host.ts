@@ -206,12 +206,12 @@ export class Host implements ComputerOwner {
     for (const caller of this.#callers) {
       const { id: dialled, address: to } = this.#dialledBy(caller) as MemberInfo;
       const { cluster } = caller.record;
-      const usurps = member !== null && cluster !== this.record.cluster && cluster === this.#fleet.current?.id;
-      if (usurps) this.excuses.add("usurper");
+      const isSecondCluster = member !== null && cluster !== this.record.cluster && cluster === this.#fleet.current?.id;
+      if (isSecondCluster) this.excuses.add("clusterIdMismatch");
       const call = { cluster, name: caller.name, dialled, from: caller.flags.address, to };
       if (member === null) this.#start?.called(call);
       else this.visit(() => this.#start?.called(call));
-      if (usurps && this.fence === null)
+      if (isSecondCluster && this.fence === null)
         this.#fleet.world.fail(new ClusterReplaced(`${this.label} still serves, although ${caller.label} has called`));
     }
     this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs);
@@ -221,7 +221,7 @@ export class Host implements ComputerOwner {
   fenced(fence: Fence): void {
     const fleet = this.#fleet;
     this.fence = fence;
-    this.#wasStopped ||= fence.kind === "usurper";
+    this.#wasStopped ||= fence.kind === "clusterIdMismatch";
     fleet.tell(`${this.label} is fenced as ${fence.kind}: ${fence.reason}`);
     fleet.count(`fence ${fence.kind}`);
     if (!this.excuses.has(fence.kind))

@@ -1,22 +1,22 @@
 import type { Cancel } from "../../base/time/clock.ts";
-import { isStillAlone, PROBATION_MS } from "../../engine/bootstrap/former-peers.ts";
-import { join, USURPER_FILE } from "../../engine/storage/directory/directory-layout.ts";
+import { isStillAlone, MISMATCH_WINDOW_MS } from "../../engine/bootstrap/former-peers.ts";
+import { join, CLUSTER_ID_MISMATCH_FILE } from "../../engine/storage/directory/directory-layout.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
 
-/** Only the resolution of the probation's end. */
+/** Only the resolution of the window's end. */
 const CHECK_MS = 1_000;
 
 /** A member that has stopped as a second cluster asks again at its next start, however old its cluster is by then. */
-export class Probation {
+export class MismatchWindow {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   #isRenewed = false;
 
   constructor(fileSystem: FileSystem, directory: string) {
     this.#fileSystem = fileSystem;
-    this.#path = join(directory, USURPER_FILE);
+    this.#path = join(directory, CLUSTER_ID_MISMATCH_FILE);
   }
 
   get isRenewed(): boolean {
@@ -27,7 +27,7 @@ export class Probation {
     this.#isRenewed = (await this.#fileSystem.readFile(this.#path)) !== null;
   }
 
-  /** Ends the probation once the member has run for its length, or has another member. */
+  /** Closes the window once the member has run for its length, or has another member. */
   monitor(
     clock: Pick<MemberClock, "every">,
     service: Pick<MemberService, "replaying" | "fence" | "configuration">,
@@ -36,7 +36,7 @@ export class Probation {
     const cancel = clock.every(CHECK_MS, () => {
       if (service.replaying || service.fence !== null) return;
       ranMs += CHECK_MS;
-      if (ranMs < PROBATION_MS && isStillAlone(service.configuration)) return;
+      if (ranMs < MISMATCH_WINDOW_MS && isStillAlone(service.configuration)) return;
       cancel();
       this.#isRenewed = false;
       // If the file stays, the next start only asks once more.
