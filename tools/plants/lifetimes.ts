@@ -20,14 +20,14 @@ export const LIFETIMES: readonly Plant[] = [
     patches: [{ file: JOINER, replace: "this.#parts.stopServing(reason);", by: "void reason;" }],
   },
   {
-    name: "start-does-not-gather",
+    name: "restore-adds-no-members",
     rule: "17",
     mistake: "A restored member with a list of peers starts like any listed member.",
     patches: [
       {
         file: "engine/bootstrap/member-start.ts",
-        replace: "this.#gatherer ?? this.#joiner",
-        by: "this.#joiner ?? this.#gatherer",
+        replace: "this.#restoreCoordinator ?? this.#joiner",
+        by: "this.#joiner ?? this.#restoreCoordinator",
       },
     ],
   },

@@ -273,7 +273,7 @@ export const TRACES: readonly Trace[] = [
     plants: ["inherited-change-counts-as-done"],
   },
   { rule: "17", trace: "A learner's vote completes a quorum.", plants: ["learner-counts"] },
-  { rule: "17", trace: "A restored member must add the other listed members.", plants: ["start-does-not-gather"] },
+  { rule: "17", trace: "A restored member must add the other listed members.", plants: ["restore-adds-no-members"] },
   {
     rule: "18",
     trace: "D leaves {A,B,C,D}, learns of it and stops. A crashes, and B and C need D.",

@@ -219,10 +219,10 @@ export class Joiner {
     if (empty && bringer !== undefined && !wasAdded)
       return `${bringer.name} has a restored state, and has yet to add this member. See its status.`;
     if (onlyBootstraps && (existing || holders.length > 0)) return NEEDS_RESERVATION;
-    return empty && holders.length === 0 ? this.#found(found) : this.#replace(holders, found.missing);
+    return empty && holders.length === 0 ? this.#bootstrap(found) : this.#replace(holders, found.missing);
   }
 
-  async #found(found: Survey): Promise<string | null> {
+  async #bootstrap(found: Survey): Promise<string | null> {
     const { self, peers } = this.#parts;
     const reasons = obstacles(peers, found);
     // Check again, because a former peer can dial after this member has reported its own status to the survey.

@@ -6,13 +6,13 @@ import type { Identity } from "../storage/interface.ts";
 import type { Call } from "./former-peers.ts";
 import { Joiner, type JoinerParts } from "./joiner.ts";
 import { ownEntry, type Peer } from "./peer-list.ts";
-import { Gatherer, type GathererParts } from "./restore-coordinator.ts";
+import { RestoreCoordinator, type RestoreCoordinatorParts } from "./restore-coordinator.ts";
 
 /** The flags, disk, network and clock of a process, real or simulated. */
 export interface StartParts
   extends
     Omit<JoinerParts, "self" | "peers" | "wantsVote" | "stopServing">,
-    Pick<GathererParts, "membership" | "save" | "forget"> {
+    Pick<RestoreCoordinatorParts, "membership" | "save" | "forget"> {
   readonly identity: Pick<Identity, "id" | "name">;
   /** Null for a member without a list of peers. */
   readonly peers: readonly Peer[] | null;
@@ -41,7 +41,7 @@ export class MemberStart {
   /** Null without a list of peers. */
   readonly #joiner: Joiner | null;
   /** Null unless this member holds the restored, imported or recovered state of a new cluster. */
-  readonly #gatherer: Gatherer | null;
+  readonly #restoreCoordinator: RestoreCoordinator | null;
 
   constructor(parts: StartParts) {
     this.#parts = parts;
@@ -59,10 +59,10 @@ export class MemberStart {
         stopServing,
       });
     const others = peers?.filter(({ name }) => name !== identity.name) ?? [];
-    this.#gatherer =
+    this.#restoreCoordinator =
       note &&
       record &&
-      new Gatherer({
+      new RestoreCoordinator({
         ...parts,
         note,
         record,
@@ -78,12 +78,12 @@ export class MemberStart {
   /** Starts a member that is already bootstrapped, unless it might form a second cluster beside an existing one. */
   async begin(): Promise<void> {
     if (this.#parts.wasStopped()) await this.listen();
-    if (this.#gatherer?.holds !== true && !this.#parts.isFenced()) await this.#parts.beginIfBootstrapped();
+    if (this.#restoreCoordinator?.holds !== true && !this.#parts.isFenced()) await this.#parts.beginIfBootstrapped();
   }
 
-  /** Bootstraps, joins or gathers the cluster. Resolves when nothing is left to do. */
+  /** Bootstraps, joins or restores the cluster. Resolves when nothing is left to do. */
   async run(): Promise<void> {
-    await (this.#gatherer ?? this.#joiner)?.run();
+    await (this.#restoreCoordinator ?? this.#joiner)?.run();
   }
 
   /** See `Joiner.listen`. */
@@ -94,7 +94,7 @@ export class MemberStart {
   /** Resolves once former peers have had time to call, and a restored member has asked its peers. */
   async lookForCluster(): Promise<void> {
     await this.listen();
-    await this.#gatherer?.askOnce();
+    await this.#restoreCoordinator?.askOnce();
   }
 
   get expectsCluster(): boolean {
@@ -116,7 +116,7 @@ export class MemberStart {
   status(): Pick<Status, "bootstrap" | "restoring" | "waiting" | "mismatch"> {
     const { member, note } = this.#parts;
     return (
-      this.#gatherer?.status() ?? {
+      this.#restoreCoordinator?.status() ?? {
         ...this.#joiner?.status(member()?.core.status().configuration),
         ...(note !== null && this.#parts.record() === null && { restoring: note.source }),
       }

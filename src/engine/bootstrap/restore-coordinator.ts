@@ -11,7 +11,7 @@ import { assert } from "../../base/codec/assert.ts";
 const ONE_STATE =
   "Only one member may bring the state. Empty the other directories, and add their members. Or empty all directories, and restore or import with --peers.";
 
-export interface GathererParts extends Pace {
+export interface RestoreCoordinatorParts extends Pace {
   readonly note: RestoreNote;
   readonly record: BootstrapRecord;
   /** The addresses of the other members that the start command lists. */
@@ -41,8 +41,8 @@ export interface GathererParts extends Pace {
  * learner first). Runs on the member that holds the state. Each round fetches all statuses anew, so the work resumes
  * after a restart.
  */
-export class Gatherer {
-  readonly #parts: GathererParts;
+export class RestoreCoordinator {
+  readonly #parts: RestoreCoordinatorParts;
   readonly #rounds = new Rounds();
   /** The members to add. */
   readonly #others: readonly Peer[];
@@ -59,7 +59,7 @@ export class Gatherer {
   #releasedAtMs: number | undefined;
   #done = false;
 
-  constructor(parts: GathererParts) {
+  constructor(parts: RestoreCoordinatorParts) {
     this.#parts = parts;
     const { note, record, listed } = parts;
     this.#others = note.peers.filter(({ name }) => name !== record.configuration.voters[0]?.name);

@@ -3,7 +3,7 @@ import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MISMATCH_WINDOW_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
-import { Gatherer } from "../../../src/engine/bootstrap/restore-coordinator.ts";
+import { RestoreCoordinator } from "../../../src/engine/bootstrap/restore-coordinator.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import type { RestoreNote } from "../../../src/engine/storage/directory/restore-note.ts";
@@ -49,7 +49,7 @@ async function round(note: Partial<RestoreNote>, found: Case): Promise<string> {
   const step = (name: string) => async () => void events.push(name);
   const change = (name: string) => () => step(name)().then(() => ({ ...members, added: "" }));
   const empty = (number: number): Report => ({ ...memberInfo(number), cluster: null, fence: null });
-  await new Gatherer({
+  await new RestoreCoordinator({
     note: { source: "backup", peers: [SELF], ...note },
     record,
     wasStopped: found.wasStopped ?? false,

@@ -54,7 +54,7 @@ export class Host implements ComputerOwner {
   flags: Flags;
   /** The record that the next start will find. The running process may not know of it. */
   onDisk: BootstrapRecord | null = null;
-  /** The members that a restored cluster has yet to gather. */
+  /** The members that a restored cluster has yet to add. */
   note: RestoreNote | null = null;
   fence: Fence | null = null;
   /** An earlier state of the directory, for a rollback. */
