@@ -40,7 +40,7 @@ const NOTES = 10;
  * memory and disk require. Only the leader proposes a compaction. All members periodically record the current revision,
  * so a new leader continues where the last one stopped. After a restart, all history is treated as new.
  */
-export class HistoryKeeper {
+export class Compactor {
   readonly #member: Member<StoreState>;
   readonly #clock: Pick<MemberClock, "nowMs">;
   readonly #retentionCut: HistoryOptions["retentionCut"];

@@ -4,7 +4,7 @@ import { Member } from "../../engine/member/member.ts";
 import { COMMANDS } from "../command-table.ts";
 import type { StoreState } from "../store-state.ts";
 import { commandStart } from "../etcd-users/etcd-principal.ts";
-import { HistoryKeeper, type HistoryOptions } from "./auto-compaction.ts";
+import { Compactor, type HistoryOptions } from "./auto-compaction.ts";
 import { HistoryHolds } from "./history-holds.ts";
 import { MemberWatches, type WatchOptions } from "./watches/member-watches.ts";
 
@@ -19,7 +19,7 @@ export class StoreMember extends Member<StoreState> {
     super(parts);
     const { clock, disk } = parts;
     const watches = (this.#watches = new MemberWatches(this, clock, options));
-    const history = new HistoryKeeper(this, clock, { disk, ...options });
+    const history = new Compactor(this, clock, { disk, ...options });
     const holds = (this.#holds = new HistoryHolds(this, watches));
     this.listen({
       applying(command) {

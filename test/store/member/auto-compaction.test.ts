@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decodeCommand } from "../../../src/store/commands.ts";
-import { HistoryKeeper, type Retention } from "../../../src/store/member/auto-compaction.ts";
+import { Compactor, type Retention } from "../../../src/store/member/auto-compaction.ts";
 import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;
@@ -14,10 +14,10 @@ class World {
   /** The compactions that were proposed. */
   readonly proposed: number[] = [];
   finish: () => void = () => {};
-  readonly keeper: HistoryKeeper;
+  readonly compactor: Compactor;
 
   constructor(retention: Retention = { ms: 10 * MINUTE }) {
-    this.keeper = new HistoryKeeper(
+    this.compactor = new Compactor(
       fake(() => ({
         state: {
           revision: this.revision,
@@ -45,12 +45,12 @@ class World {
   /** One write a minute. */
   passes(minutes: number): void {
     for (let minute = 0; minute < minutes; minute++) {
-      this.keeper.tick();
+      this.compactor.tick();
       this.finish();
       this.nowMs += MINUTE;
       this.revision += 1;
     }
-    this.keeper.tick();
+    this.compactor.tick();
   }
 }
 
@@ -82,7 +82,7 @@ describe("history is compacted", () => {
     const { revision } = world;
     for (let second = 0; second < 3_600; second++) {
       world.nowMs += 1_000;
-      world.keeper.tick();
+      world.compactor.tick();
       world.finish();
     }
     expect(world.proposed.at(-1)).toBe(revision);
@@ -95,7 +95,7 @@ describe("history is compacted", () => {
     world.passes(10);
     expect(world.proposed).toEqual([]);
     world.leads = true;
-    world.keeper.tick();
+    world.compactor.tick();
     expect(world.proposed).toEqual([1]);
   });
 });
