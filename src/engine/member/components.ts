@@ -15,7 +15,7 @@ import { SpaceGuard } from "./quota/space-guard.ts";
 import { ForkGuard } from "./forks/fork-guard.ts";
 import { StateHashCheck } from "./forks/state-hash-check.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
-import { TimeKeeper } from "./writes/time-keeper.ts";
+import { LogTimeAnnouncer } from "./writes/log-time-announcer.ts";
 import { WriteAdmission } from "./writes/write-admission.ts";
 import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
@@ -37,7 +37,7 @@ export class Components {
   readonly admission: WriteAdmission;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
-  readonly time: TimeKeeper;
+  readonly time: LogTimeAnnouncer;
   readonly upgrade: VersionUpgrade;
   readonly membership: MemberRequests;
   readonly latency: LatencyMeter;
@@ -71,7 +71,7 @@ export class Components {
     const { snapshots, writes } = this;
     this.states = context.machine.runsUserCode ? new StateHashCheck(context, { snapshots, writes, status }) : null;
     this.forwardedWrites = new ForwardedWrites(context, this.admission);
-    this.time = new TimeKeeper(context, this.writes);
+    this.time = new LogTimeAnnouncer(context, this.writes);
     this.upgrade = new VersionUpgrade(context, this.admission, this.states);
     this.membership = new MemberRequests(context, this.health);
     this.latency = new LatencyMeter(context);

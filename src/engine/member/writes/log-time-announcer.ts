@@ -16,7 +16,7 @@ type Needs = Pick<
  * An entry costs several syncs on every member, so the leader mostly just announces its reading. The members remember
  * it for their readers and for the next leader. They also confirm it, because only time with a working quorum counts.
  */
-export class TimeKeeper {
+export class LogTimeAnnouncer {
   readonly #context: Needs;
   readonly #writes: WriteRouter;
   /** The last confirmation of this member and of each linked peer. */
