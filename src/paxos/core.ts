@@ -15,7 +15,7 @@ import type { Context } from "./context.ts";
 import { DiskStall } from "./disk-stall.ts";
 import { Election } from "./election.ts";
 import type { MemberProgress } from "./followers.ts";
-import { Following } from "./following.ts";
+import { FollowerRole } from "./follower-role.ts";
 import { ForwardedReads } from "./forwarded-reads.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import {
@@ -119,7 +119,7 @@ export class PaxosCore {
   readonly #proposer: Proposer;
   readonly #acceptor: Acceptor;
   readonly #learner: Learner;
-  readonly #following: Following;
+  readonly #followerRole: FollowerRole;
   readonly #forwardedReads: ForwardedReads;
   readonly #catchUpServer: CatchUpServer;
   readonly #pacemaker: Pacemaker;
@@ -173,8 +173,8 @@ export class PaxosCore {
     const election = (this.#election = new Election(context, acceptor, chosenStall, recovered.promised.round > 0));
     const parts = { acceptor, learner, proposals, forwardedReads, catchUpServer, diskStall, chosenStall, election };
     const proposer = (this.#proposer = new Proposer(context, parts));
-    this.#following = new Following(context, { ...parts, proposer });
-    this.#transfer = new LeadershipTransfer(context, { ...parts, proposer, following: this.#following });
+    this.#followerRole = new FollowerRole(context, { ...parts, proposer });
+    this.#transfer = new LeadershipTransfer(context, { ...parts, proposer, followerRole: this.#followerRole });
     this.#pacemaker = new Pacemaker(context, { ...parts, proposer, transfer: this.#transfer });
     learner.applyChosen();
   }
@@ -231,7 +231,7 @@ export class PaxosCore {
       case "unapplied":
         return this.#learner.catchUp.noteUnapplied(input.bytes);
       case "snapshotInstalled":
-        if (this.#following.installSnapshot(input.handle)) this.#pacemaker.startPreVote();
+        if (this.#followerRole.installSnapshot(input.handle)) this.#pacemaker.startPreVote();
         return;
       case "latency":
         return this.#context.timeouts.note(input.member, input.latency);
@@ -260,7 +260,7 @@ export class PaxosCore {
       case "preVoteReply":
         return this.#pacemaker.handlePreVoteReply(from, message);
       case "prepare":
-        return this.#following.handlePrepare(from, message);
+        return this.#followerRole.handlePrepare(from, message);
       case "promise":
         return this.#proposer.handlePromise(from, message);
       case "promiseNeedsSnapshot":
@@ -271,20 +271,20 @@ export class PaxosCore {
       case "reject":
         return this.#pacemaker.handleReject(message);
       case "accept":
-        return this.#following.handleAccept(from, message);
+        return this.#followerRole.handleAccept(from, message);
       case "accepted":
         return this.#leader?.handleAccepted(from, message);
       case "acceptGap":
         return this.#leader?.replication.handleAcceptGap(from, message);
       case "heartbeat":
-        return this.#following.handleHeartbeat(from, message);
+        return this.#followerRole.handleHeartbeat(from, message);
       case "heartbeatReply":
         this.#leader?.replication.handleHeartbeatReply(from, message);
         return this.#learner.catchUp.noteChosen(from, message.chosenThrough);
       case "catchUp":
         return this.#catchUpServer.answer(from, { ...message, ...this.#leader?.replication.narrow(from, message) });
       case "chosenEntries":
-        return this.#following.handleChosenEntries(from, message);
+        return this.#followerRole.handleChosenEntries(from, message);
       case "needsSnapshot":
         this.#leader?.replication.skip(from, message.snapshotSlot);
         return this.#learner.catchUp.requestSnapshot(from, message.snapshotSlot);

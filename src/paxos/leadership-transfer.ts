@@ -3,7 +3,7 @@ import { type Ballot, ballotsEqual } from "./ballot.ts";
 import { isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { DiskStall } from "./disk-stall.ts";
-import type { Following, FollowingParts } from "./following.ts";
+import type { FollowerRole, FollowerRoleParts } from "./follower-role.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeFailure, ChangeRequest } from "./interface.ts";
 import type { Leader } from "./leader.ts";
@@ -17,8 +17,8 @@ import { TransferBackOff } from "./transfer-back-off.ts";
  */
 const HANDOVER_BACK_OFF_MS = 10_000;
 
-export interface TransferParts extends FollowingParts {
-  readonly following: Following;
+export interface TransferParts extends FollowerRoleParts {
+  readonly followerRole: FollowerRole;
   readonly diskStall: DiskStall;
 }
 
@@ -93,7 +93,7 @@ export class LeadershipTransfer {
     const { configuration, self, log, outbox } = this.#context;
     const message = { type: "resign", ballot, successor: transfer.target, chosenThrough: log.chosenThrough } as const;
     for (const { id } of configuration.voters) if (id !== self) outbox.send(id, message);
-    this.#parts.following.handlePrepare(transfer.target, expectedPrepare(message));
+    this.#parts.followerRole.handlePrepare(transfer.target, expectedPrepare(message));
   }
 
   /**
@@ -132,14 +132,14 @@ export class LeadershipTransfer {
 
   /** The leader has stepped down, so a campaign disturbs nobody (rule 12, leadership transfer). */
   handleResign(from: MemberId, message: Resign): void {
-    const { proposer, election, following } = this.#parts;
+    const { proposer, election, followerRole } = this.#parts;
     if (!this.#isLedBy(from, message.ballot)) return;
-    following.noteLeader(from, message.ballot, message.chosenThrough);
+    followerRole.noteLeader(from, message.ballot, message.chosenThrough);
     election.noteResignation();
     const { successor } = message;
     // If the successor is gone too, this member acts as if the leader had crashed.
     if (this.#context.linksDown.has(successor)) election.linkClosed(from);
-    else if (successor !== this.#context.self) following.handlePrepare(successor, expectedPrepare(message));
+    else if (successor !== this.#context.self) followerRole.handlePrepare(successor, expectedPrepare(message));
     else if (this.#mayTakeOver) proposer.campaign();
   }
 

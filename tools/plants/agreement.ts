@@ -9,7 +9,7 @@ export const AGREEMENT: readonly Plant[] = [
     mistake: "An acceptor that accepts at a ballot returns to its earlier promise.",
     patches: [
       {
-        file: "paxos/following.ts",
+        file: "paxos/follower-role.ts",
         replace: 'assert(ballotsEqual(ballot, acceptor.promised), "it is promised");',
         by: "",
       },

@@ -111,7 +111,7 @@ export const MEMBERSHIP: readonly Plant[] = [
       "A member that learns that a slot is chosen does not promise the ballot of its informant (found by the model).",
     patches: [
       {
-        file: "paxos/following.ts",
+        file: "paxos/follower-role.ts",
         replace:
           "    if (compareBallots(ballot, acceptor.promised) <= 0) return;\n    proposer.yieldTo(ballot);\n    acceptor.promise(ballot);",
         by: "    if (ballot.round >= 0) return;\n    proposer.yieldTo(ballot);\n    acceptor.promise(ballot);",
@@ -208,7 +208,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "An acceptor ignores candidates that its own configuration does not contain.",
     patches: [
       {
-        file: "paxos/following.ts",
+        file: "paxos/follower-role.ts",
         replace: "    const order = compareBallots(message.ballot, acceptor.promised);\n",
         by: "    if (!isMember(this.#context.configuration, from)) return;\n    const order = compareBallots(message.ballot, acceptor.promised);\n",
       },

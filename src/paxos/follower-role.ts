@@ -8,7 +8,7 @@ import type { Accept, ChosenEntries, Heartbeat, Prepare } from "./messages.ts";
 import type { Proposer, ProposerParts } from "./proposer.ts";
 import type { SnapshotHandle } from "./records.ts";
 
-export interface FollowingParts extends ProposerParts {
+export interface FollowerRoleParts extends ProposerParts {
   readonly proposer: Proposer;
   readonly catchUpServer: CatchUpServer;
 }
@@ -17,11 +17,11 @@ export interface FollowingParts extends ProposerParts {
  * How a member follows the ballots of others. For each message, its own proposer first yields to a higher ballot. Then
  * its acceptor answers, and its learner takes what is chosen.
  */
-export class Following {
+export class FollowerRole {
   readonly #context: Context;
-  readonly #parts: FollowingParts;
+  readonly #parts: FollowerRoleParts;
 
-  constructor(context: Context, parts: FollowingParts) {
+  constructor(context: Context, parts: FollowerRoleParts) {
     this.#context = context;
     this.#parts = parts;
   }
