@@ -2,7 +2,7 @@ import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
 import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
 import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
-import { readSealed } from "./segment.ts";
+import { readChecksummed } from "./segment.ts";
 
 /** An empty file with a file's name and this ending records its damage for all who list the archive. */
 export const DAMAGED = ".damaged";
@@ -24,7 +24,7 @@ export function markDamaged(store: BackupStore, { name }: ArchiveFile): Promise<
 /** Whether the file still has the digest in its name. Throws any error from the store. */
 export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<boolean> {
   if (isBackup(file)) return fileName(file, (await store.read(file.name, readDigest)) ?? "") === file.name;
-  return typeof (await orDamage(store, file, readSealed(store, file))) !== "string";
+  return typeof (await orDamage(store, file, readChecksummed(store, file))) !== "string";
 }
 
 /** Reads all files again and again, from the newest on, and marks the damaged ones. */

@@ -63,13 +63,13 @@ export async function addSegment(store: BackupStore, { entries, backupSlot, ...a
     logBytes: log.length,
     bytes: bytes.length,
   } as const;
-  const name = `${prefixOf({ ...about, slot: backupSlot })}/${sealedName(file, bytes)}`;
+  const name = `${prefixOf({ ...about, slot: backupSlot })}/${checksummedName(file, bytes)}`;
   await store.put(name, bytes);
   return { ...file, name };
 }
 
 /** Reads the file, and checks its digest. Throws `SYNOD_ERR_BAD_BACKUP`, and any error from the store. */
-export async function readSealed(store: BackupStore, file: ArchiveFile): Promise<Buffer> {
+export async function readChecksummed(store: BackupStore, file: ArchiveFile): Promise<Buffer> {
   const bytes = await store.read(file.name, async (parts) => {
     const read: Uint8Array[] = [];
     let room = Math.min(file.bytes, MAX_SEGMENT_BYTES);
@@ -80,13 +80,13 @@ export async function readSealed(store: BackupStore, file: ArchiveFile): Promise
     }
     return Buffer.concat(read);
   });
-  if (file.name.endsWith(sealedName(file, bytes))) return bytes;
+  if (file.name.endsWith(checksummedName(file, bytes))) return bytes;
   throw badSegment(store, file, "its bytes or its name were changed");
 }
 
-/** Throws as `readSealed` does. */
+/** Throws as `readChecksummed` does. */
 export async function readSegment(store: BackupStore, file: ArchiveFile): Promise<LogEntry[]> {
-  const bytes = await readSealed(store, file);
+  const bytes = await readChecksummed(store, file);
   if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment(store, file, "it has another format");
   try {
     const maxOutputLength = Math.min(file.logBytes, MAX_SEGMENT_BYTES);
@@ -121,7 +121,7 @@ export function* prefetch(store: BackupStore, segments: readonly ArchiveFile[]):
   yield* ahead;
 }
 
-function sealedName(file: Omit<ArchiveFile, "name">, bytes: Uint8Array): string {
+function checksummedName(file: Omit<ArchiveFile, "name">, bytes: Uint8Array): string {
   return fileName(file, createHash("sha256").update(fileName(file, "")).update(bytes).digest("hex"));
 }
 

@@ -2,7 +2,7 @@ import { bound } from "../../base/codec/bound.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import { corrupt } from "./errors.ts";
 import { join, WAL_DIRECTORY, segmentName, SNAPSHOT_DIRECTORY, snapshotName } from "./directory/directory-layout.ts";
-import { unseal } from "./directory/sealed-document.ts";
+import { parseChecksummed } from "./directory/checksummed-json.ts";
 import type { FileHandle, FileSystem } from "./interface.ts";
 import { readBatch } from "./wal/batch-codec.ts";
 import type { WalWriter } from "./wal/wal-writer.ts";
@@ -35,7 +35,7 @@ export async function* scrubDirectory(scrubbed: ScrubbedDirectory): Steps {
   const scrub = { ...scrubbed, memory: new Uint8Array(STEP_BYTES.value + 2 * CHUNK_BYTES) };
   const { directory, wal, segments } = scrub;
   for (const path of scrub.documents.map((name) => join(directory, name)))
-    await readDirect(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
+    await readDirect(scrub, path, async (file) => parseChecksummed(path, await file.read(0, await file.size())));
   for (const entry of segments.all.toReversed()) yield* asLongAs(() => segments.keeps(entry), batches(scrub, entry));
   const { newest } = scrub.snapshots;
   if (newest !== null) yield* asLongAs(() => scrub.snapshots.newest === newest, chunks(scrub, newest.slot));

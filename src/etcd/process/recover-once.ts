@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import { join } from "../../engine/storage/directory/directory-layout.ts";
-import { writeSealed } from "../../engine/storage/directory/sealed-document.ts";
+import { writeChecksummed } from "../../engine/storage/directory/checksummed-json.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { Peer } from "../../engine/bootstrap/peer-list.ts";
 
@@ -34,7 +34,7 @@ export async function rememberFlag(fileSystem: FileSystem, directory: string, is
   // A member must also start on a full disk.
   if (isSet === (await hadFlag(fileSystem, directory))) return;
   const path = join(directory, FLAG_FILE);
-  await (isSet ? writeSealed(fileSystem, path, {}) : fileSystem.remove(path));
+  await (isSet ? writeChecksummed(fileSystem, path, {}) : fileSystem.remove(path));
 }
 
 async function hadFlag(fileSystem: FileSystem, directory: string): Promise<boolean> {

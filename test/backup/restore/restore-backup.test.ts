@@ -8,7 +8,7 @@ import { STORE } from "../../../src/store/store-state.ts";
 import { withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { commitReset } from "../../../src/engine/storage/directory/directory-swap.ts";
 import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
-import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
+import { writeChecksummed } from "../../../src/engine/storage/directory/checksummed-json.ts";
 import type { FileSystem, Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
 import { Machine, put } from "../../store/helpers.ts";
@@ -97,7 +97,7 @@ it.each([
 ])("with other bytes in %s, it takes the directory of a member that waited: %s", async (path, takes) => {
   const files = new FlippedFiles(new Map()).fileSystem();
   await look(files);
-  await writeSealed(files, `${DIRECTORY}/${path}`, {});
+  await writeChecksummed(files, `${DIRECTORY}/${path}`, {});
   expect(
     await restore(files, new Machine()).then(
       () => true,

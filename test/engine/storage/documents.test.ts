@@ -7,7 +7,7 @@ import { BOOTSTRAP_FILE, IDENTITY_FILE, RESTORE_FILE } from "../../../src/engine
 import { readIdentity } from "../../../src/engine/storage/directory/identity-file.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
-import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
+import { writeChecksummed } from "../../../src/engine/storage/directory/checksummed-json.ts";
 import { temporaryDirectory } from "../../etcd/command/machine.ts";
 
 const disk = new NodeFileSystem();
@@ -37,10 +37,10 @@ test.for<[string, Record<string, unknown>, (directory: string) => Promise<unknow
   [RESTORE_FILE, { source: id, peers: [peer] }, (directory) => loadNote(disk, directory, { bootstrap: null })],
 ])("%s is refused if any field is damaged, although its checksum fits", async ([file, intact, read]) => {
   const directory = temporaryDirectory();
-  await writeSealed(disk, join(directory, file), intact);
+  await writeChecksummed(disk, join(directory, file), intact);
   expect(await read(directory)).not.toBeNull();
   for (const document of damaged(intact)) {
-    await writeSealed(disk, join(directory, file), document);
+    await writeChecksummed(disk, join(directory, file), document);
     const code = document["format"] === intact["format"] ? "SYNOD_ERR_CORRUPT" : "SYNOD_ERR_VERSION";
     await expect(read(directory), JSON.stringify(document)).rejects.toMatchObject({ code });
   }

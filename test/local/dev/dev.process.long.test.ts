@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { requestTo } from "../../../src/console/server/link-token.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
-import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
+import { writeChecksummed } from "../../../src/engine/storage/directory/checksummed-json.ts";
 import { synod } from "../../harness/process/separate-members.ts";
 import {
   type ClusterFile,
@@ -75,7 +75,7 @@ describe("synod dev with fake members", () => {
     const directory = scratch.directory();
     writeFileSync(join(directory, "dev.json"), JSON.stringify({ nodes: [{ name: "n1" }], bootstrapped: true }));
     mkdirSync(join(directory, "n1"));
-    await writeSealed(new NodeFileSystem(), join(directory, "n1/identity.json"), { format: 1 });
+    await writeChecksummed(new NodeFileSystem(), join(directory, "n1/identity.json"), { format: 1 });
     expect(await synod(["dev", "--data", directory])).toEqual({
       code: 1,
       output: expect.stringMatching(/^SYNOD_ERR_VERSION: .* Add --fresh/) as string,

@@ -4,7 +4,7 @@ import { type Configuration, isConfiguration, type MemberInfo } from "../../../p
 import { slot } from "../../../paxos/ids.ts";
 import { BOOTSTRAP_FILE, join } from "./directory-layout.ts";
 import type { FileSystem, BootstrapRecord } from "../interface.ts";
-import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed, checkDocument } from "./checksummed-json.ts";
 import { readOrigin, readId, readMember, readMemberId } from "./origin.ts";
 import { integer, listOf, mapped, shape, wrong } from "../../../base/input/checks.ts";
 
@@ -25,7 +25,7 @@ const readRecord = shape<BootstrapRecord>({
 /** Reads the bootstrap record; null when the member belongs to no cluster yet. Throws `SYNOD_ERR_CORRUPT`. */
 export async function loadBootstrap(fileSystem: FileSystem, directory: string): Promise<BootstrapRecord | null> {
   const path = join(directory, BOOTSTRAP_FILE);
-  const document = await readSealed(fileSystem, path);
+  const document = await readChecksummed(fileSystem, path);
   return document === null ? null : checkDocument(path, readRecord, document);
 }
 
@@ -42,7 +42,7 @@ export async function saveBootstrap(
 ): Promise<void> {
   const document = plain(bootstrap);
   if (existing === null) {
-    await writeSealed(fileSystem, join(directory, BOOTSTRAP_FILE), document);
+    await writeChecksummed(fileSystem, join(directory, BOOTSTRAP_FILE), document);
   } else if (!isDeepStrictEqual(plain(existing), document)) {
     throw new SynodError(
       "SYNOD_ERR_ALREADY_BOOTSTRAPPED",

@@ -15,7 +15,7 @@ import {
   CLUSTER_ID_MISMATCH_FILE,
 } from "./directory-layout.ts";
 import type { FileSystem } from "../interface.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
 
 const INVALID = "this is not a valid swap note";
 
@@ -36,12 +36,12 @@ const CONTENTS = [WAL_DIRECTORY, SNAPSHOT_DIRECTORY, ...DOCUMENTS];
  * files.
  */
 export async function commitSwap(fileSystem: FileSystem, directory: string, backup: string): Promise<void> {
-  await writeSealed(fileSystem, join(directory, SWAP_FILE), { step: "out", backup });
+  await writeChecksummed(fileSystem, join(directory, SWAP_FILE), { step: "out", backup });
 }
 
 /** Commits the contents of `recovered/`, like `commitSwap`, for a directory that has no other data. */
 export async function commitNewContents(fileSystem: FileSystem, directory: string): Promise<void> {
-  await writeSealed(fileSystem, join(directory, SWAP_FILE), { step: "in" });
+  await writeChecksummed(fileSystem, join(directory, SWAP_FILE), { step: "in" });
 }
 
 /**
@@ -49,11 +49,11 @@ export async function commitNewContents(fileSystem: FileSystem, directory: strin
  * atomic step: the next start deletes the data before it reads any of it.
  */
 export async function commitReset(fileSystem: FileSystem, directory: string): Promise<void> {
-  await writeSealed(fileSystem, join(directory, SWAP_FILE), { step: "clear" });
+  await writeChecksummed(fileSystem, join(directory, SWAP_FILE), { step: "clear" });
 }
 
 export async function isResetPending(fileSystem: FileSystem, directory: string): Promise<boolean> {
-  return (await readSealed(fileSystem, join(directory, SWAP_FILE)))?.["step"] === "clear";
+  return (await readChecksummed(fileSystem, join(directory, SWAP_FILE)))?.["step"] === "clear";
 }
 
 /**
@@ -63,7 +63,7 @@ export async function isResetPending(fileSystem: FileSystem, directory: string):
  */
 export async function finishSwap(fileSystem: FileSystem, directory: string): Promise<void> {
   const note = join(directory, SWAP_FILE);
-  const document = await readSealed(fileSystem, note);
+  const document = await readChecksummed(fileSystem, note);
   if (document === null) return;
   const { step, backup } = document;
   if (step === "clear") return deleteContents(fileSystem, directory, note);
@@ -71,7 +71,7 @@ export async function finishSwap(fileSystem: FileSystem, directory: string): Pro
     if (typeof backup !== "string" || !BACKUP_PATTERN.test(backup)) throw corrupt(note, 0, INVALID);
     await fileSystem.makeDirectory(join(directory, backup));
     await moveAll(fileSystem, directory, join(directory, backup));
-    await writeSealed(fileSystem, note, { step: "in", backup });
+    await writeChecksummed(fileSystem, note, { step: "in", backup });
   }
   if (step !== "out" && step !== "in") throw corrupt(note, 0, INVALID);
   await moveAll(fileSystem, join(directory, RECOVERED_DIRECTORY), directory);

@@ -1,7 +1,7 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { FENCE_FILES, join, CLUSTER_ID_MISMATCH_FILE } from "./directory-layout.ts";
 import type { FileSystem } from "../interface.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
 
 /**
  * Why a member may not vote:
@@ -27,13 +27,13 @@ export interface Fence {
 export async function saveFence(fileSystem: FileSystem, directory: string, fence: Fence): Promise<void> {
   if ((await readFence(fileSystem, directory)) !== null) return;
   const name = fence.kind === "clusterIdMismatch" ? CLUSTER_ID_MISMATCH_FILE : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
-  await writeSealed(fileSystem, join(directory, name), { ...fence });
+  await writeChecksummed(fileSystem, join(directory, name), { ...fence });
 }
 
 /** Null when the directory is not fenced. If the fence file is damaged, its name gives the kind. */
 export async function readFence(fileSystem: FileSystem, directory: string): Promise<Fence | null> {
   for (const [kind, name] of Object.entries(FENCE_FILES)) {
-    const saved = await readSealed(fileSystem, join(directory, name)).catch((error: unknown) => {
+    const saved = await readChecksummed(fileSystem, join(directory, name)).catch((error: unknown) => {
       if (!isCorrupt(error)) throw error;
       return { kind, reason: error.message };
     });

@@ -5,7 +5,7 @@ import { type MemberId, memberId, NO_MEMBER_ID } from "../../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { IDENTITY_FILE, join, RECOVERED_DIRECTORY } from "./directory-layout.ts";
 import type { FileSystem, Identity } from "../interface.ts";
-import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed, checkDocument } from "./checksummed-json.ts";
 import type { MachineIdentity } from "../../state-machine.ts";
 import { integer, shape, text } from "../../../base/input/checks.ts";
 import { readMemberId } from "./origin.ts";
@@ -69,7 +69,7 @@ export function writeIdentity(
   { identity, machine, stateVersion }: DirectoryOwner,
 ): Promise<void> {
   const { name, id } = identity;
-  return writeSealed(fileSystem, join(directory, IDENTITY_FILE), {
+  return writeChecksummed(fileSystem, join(directory, IDENTITY_FILE), {
     format: DIRECTORY_FORMAT,
     machine,
     stateVersion,
@@ -104,7 +104,7 @@ export async function readIdentity(
   reader?: MachineIdentity,
 ): Promise<DirectoryOwner | null> {
   const path = join(directory, IDENTITY_FILE);
-  const document = await readSealed(fileSystem, path);
+  const document = await readChecksummed(fileSystem, path);
   if (document === null) return null;
   const { format } = document;
   if (format !== DIRECTORY_FORMAT)

@@ -1,6 +1,6 @@
 import type { FileSystem, Identity, Progress } from "../interface.ts";
 import { join, PROGRESS_FILE } from "./directory-layout.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
 import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
 import { readMemberId } from "./origin.ts";
 
@@ -23,7 +23,7 @@ const readWatermark = shape<SyncWatermark>({ name: text, id: readMemberId, clust
 
 /** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
 export function readProgress(fileSystem: FileSystem, directory: string): Promise<SavedProgress | null> {
-  return readSealed(fileSystem, join(directory, PROGRESS_FILE))
+  return readChecksummed(fileSystem, join(directory, PROGRESS_FILE))
     .then(
       (saved) => saved && { ...readWatermark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] },
     )
@@ -81,7 +81,7 @@ export class ProgressFile implements Progress {
     const json = JSON.stringify(document);
     if (json === this.#saved) return;
     try {
-      await writeSealed(this.#fileSystem, this.#path, document);
+      await writeChecksummed(this.#fileSystem, this.#path, document);
       this.#saved = json;
     } catch {
       // Ignore the error: the WAL reports a full or failing disk, and the older file's lower bounds are still true.

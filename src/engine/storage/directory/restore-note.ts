@@ -3,7 +3,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { FileSystem, MemberDirectory } from "../interface.ts";
 import { join, RESTORE_FILE } from "./directory-layout.ts";
 import { readId } from "./origin.ts";
-import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
+import { readChecksummed, writeChecksummed, checkDocument } from "./checksummed-json.ts";
 
 /** A restore, an import or a recovery that is not complete. A directory with this note bootstraps no empty cluster. */
 export interface RestoreNote {
@@ -20,7 +20,7 @@ const checkNote = object<RestoreNote>({ source: readId, peers, releasedAtMs: int
 
 export function saveNote(fileSystem: FileSystem, directory: string, note: RestoreNote): Promise<void> {
   const listed = note.peers.map(({ name, address }) => ({ name, address }));
-  return writeSealed(fileSystem, join(directory, RESTORE_FILE), { ...note, peers: listed });
+  return writeChecksummed(fileSystem, join(directory, RESTORE_FILE), { ...note, peers: listed });
 }
 
 export async function removeNote(fileSystem: FileSystem, directory: string): Promise<void> {
@@ -39,6 +39,6 @@ export async function loadNote(
 ): Promise<RestoreNote | null> {
   if (bootstrap !== null && bootstrap.configurationSlot > 0) return null;
   const path = join(directory, RESTORE_FILE);
-  const document = await readSealed(fileSystem, path);
+  const document = await readChecksummed(fileSystem, path);
   return document === null ? null : checkDocument(path, checkNote, document);
 }

@@ -8,10 +8,10 @@ import {
   CHUNKS_PER_READ,
   readChunks,
   readSnapshotHeader,
-  SEALED_CHUNK_BYTES,
+  CHECKSUMMED_CHUNK_BYTES,
   type SnapshotShape,
 } from "./snapshot-format.ts";
-import { SealedChunks } from "./sealed-chunks.ts";
+import { ChecksummedChunks } from "./checksummed-chunks.ts";
 
 /** A snapshot is synced in parts of this size, so that no sync of the WAL waits behind all of it. */
 const SYNC_BYTES = 8 * 1024 * 1024;
@@ -23,7 +23,7 @@ export async function writeSnapshotFile(
   state: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const headerBytes = encodeSnapshotHeader({ handle, size: 0 }).length;
-  const chunks = new SealedChunks(handle.slot);
+  const chunks = new ChecksummedChunks(handle.slot);
   let position = headerBytes;
   let synced = 0;
   const flush = async (): Promise<void> => {
@@ -137,5 +137,5 @@ export class SnapshotFile {
 
 /** Memory for one read of up to `chunks` chunks. */
 function memoryFor(chunks: number): Uint8Array {
-  return new Uint8Array(Math.max(0, Math.min(chunks, CHUNKS_PER_READ.value)) * SEALED_CHUNK_BYTES);
+  return new Uint8Array(Math.max(0, Math.min(chunks, CHUNKS_PER_READ.value)) * CHECKSUMMED_CHUNK_BYTES);
 }

@@ -20,7 +20,7 @@ const MAX_HEADER_BYTES = 64 * 1024;
 /** Bytes of state in a chunk. A checksum follows each chunk. Only the last chunk can be shorter. */
 export const CHUNK_BYTES = 64 * 1024;
 /** The size of a chunk including its checksum. */
-export const SEALED_CHUNK_BYTES = CHUNK_BYTES + CHECKSUM_BYTES;
+export const CHECKSUMMED_CHUNK_BYTES = CHUNK_BYTES + CHECKSUM_BYTES;
 /** This many chunks are read at once, because each read has to wait for another thread. */
 export const CHUNKS_PER_READ = bound("chunksPerRead", 16);
 
@@ -89,8 +89,8 @@ function decodeSnapshotHeader(bytes: Uint8Array, salvage: boolean) {
   const version = reader.u32();
   if (version !== VERSION) throw new DecodeError(`unknown snapshot version ${version}`);
   const body = new ByteReader(reader.bytes());
-  const sealed = bytes.subarray(0, reader.position);
-  if (!matches(sealed, crc32(sealed), reader.u32(), salvage))
+  const checksummed = bytes.subarray(0, reader.position);
+  if (!matches(checksummed, crc32(checksummed), reader.u32(), salvage))
     throw new DecodeError("the header does not match its checksum");
   const header = readBody(body);
   body.end();
@@ -122,11 +122,11 @@ export async function readChunks(
   [index, end]: readonly [number, number],
   memory: Uint8Array,
 ): Promise<Uint8Array[]> {
-  const offset = headerBytes + index * SEALED_CHUNK_BYTES;
+  const offset = headerBytes + index * CHECKSUMMED_CHUNK_BYTES;
   const count = Math.min(end - index, CHUNKS_PER_READ.value);
-  const bytes = await file.read(offset, count * SEALED_CHUNK_BYTES, memory);
+  const bytes = await file.read(offset, count * CHECKSUMMED_CHUNK_BYTES, memory);
   return Array.from({ length: count }, (_, place) => {
-    const start = place * SEALED_CHUNK_BYTES;
+    const start = place * CHECKSUMMED_CHUNK_BYTES;
     return decodeOrCorrupt(path, offset + start, () => {
       const reader = new ByteReader(bytes.subarray(start));
       const chunk = reader.raw(Math.min(CHUNK_BYTES, header.size - (index + place) * CHUNK_BYTES));

@@ -6,7 +6,7 @@ import { DIRECTORY_FORMAT } from "../../../../src/base/codec/formats.ts";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
 import { saveFence } from "../../../../src/engine/storage/directory/fence-file.ts";
 import { commitNewContents, commitReset } from "../../../../src/engine/storage/directory/directory-swap.ts";
-import { writeSealed } from "../../../../src/engine/storage/directory/sealed-document.ts";
+import { writeChecksummed } from "../../../../src/engine/storage/directory/checksummed-json.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { Recorder } from "../fixtures.ts";
 
@@ -15,8 +15,8 @@ const fileSystem = new NodeFileSystem();
 /** Writes files that would look corrupt in the current format. */
 async function writeMember(directory: string, format: number): Promise<void> {
   await fileSystem.makeDirectory(directory);
-  await writeSealed(fileSystem, join(directory, "identity.json"), { format, name: "a", id: "1".repeat(32) });
-  await writeSealed(fileSystem, join(directory, "bootstrap.json"), { cluster: "another form" });
+  await writeChecksummed(fileSystem, join(directory, "identity.json"), { format, name: "a", id: "1".repeat(32) });
+  await writeChecksummed(fileSystem, join(directory, "bootstrap.json"), { cluster: "another form" });
   await writeFile(join(directory, "bootstrap.json.tmp"), "unfinished");
 }
 

@@ -7,26 +7,26 @@ import { anyObject, type Check } from "../../../base/input/checks.ts";
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** Writes a small JSON document with a checksum, atomically and durably. */
-export function writeSealed(
+export function writeChecksummed(
   fileSystem: FileSystem,
   path: string,
   document: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  const sealed = { ...document, crc: crc32(JSON.stringify(document)) };
-  const bytes = new TextEncoder().encode(`${JSON.stringify(sealed, null, 2)}\n`);
+  const checksummed = { ...document, crc: crc32(JSON.stringify(document)) };
+  const bytes = new TextEncoder().encode(`${JSON.stringify(checksummed, null, 2)}\n`);
   return replaceFile(fileSystem, path, (file) => file.write(bytes, 0));
 }
 
 /**
- * Reads and verifies a document that `writeSealed` wrote; null when the file does not exist. Throws
+ * Reads and verifies a document that `writeChecksummed` wrote; null when the file does not exist. Throws
  * `SYNOD_ERR_CORRUPT`.
  */
-export function readSealed(fileSystem: FileSystem, path: string): Promise<Readonly<Record<string, unknown>> | null> {
-  return reread(() => fileSystem.readFile(path).then((bytes) => bytes && unseal(path, bytes)));
+export function readChecksummed(fileSystem: FileSystem, path: string): Promise<Readonly<Record<string, unknown>> | null> {
+  return reread(() => fileSystem.readFile(path).then((bytes) => bytes && parseChecksummed(path, bytes)));
 }
 
 /** Verifies the bytes of a document. Throws `SYNOD_ERR_CORRUPT`. */
-export function unseal(path: string, bytes: Uint8Array): Readonly<Record<string, unknown>> {
+export function parseChecksummed(path: string, bytes: Uint8Array): Readonly<Record<string, unknown>> {
   const parsed = parseObject(path, bytes);
   const { crc, ...document } = parsed;
   if (crc !== crc32(JSON.stringify(document))) throw corrupt(path, 0, "the document does not match its checksum");

@@ -1,6 +1,6 @@
 import { bound } from "../../../base/codec/bound.ts";
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
-import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
+import { CHUNK_BYTES, chunkChecksum, CHECKSUMMED_CHUNK_BYTES } from "./snapshot-format.ts";
 
 /**
  * This many chunks are written at once. Each write costs a turn of the event loop, in which heavy load can add as many
@@ -9,9 +9,9 @@ import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-forma
 const CHUNKS_PER_WRITE = bound("chunksPerWrite", 16);
 
 /** Splits the state of a snapshot into chunks, each with its checksum, and collects them for one write. */
-export class SealedChunks {
+export class ChecksummedChunks {
   readonly #slot: number;
-  readonly #writer = new ByteWriter(CHUNKS_PER_WRITE.value * SEALED_CHUNK_BYTES);
+  readonly #writer = new ByteWriter(CHUNKS_PER_WRITE.value * CHECKSUMMED_CHUNK_BYTES);
   /** Where the open chunk begins in the writer, and its index in the snapshot. */
   #start = 0;
   #index = 0;
@@ -28,7 +28,7 @@ export class SealedChunks {
 
   /** Whether the buffer is full and should be written. If so, all its chunks are complete. */
   get isFull(): boolean {
-    return this.#writer.length === CHUNKS_PER_WRITE.value * SEALED_CHUNK_BYTES;
+    return this.#writer.length === CHUNKS_PER_WRITE.value * CHECKSUMMED_CHUNK_BYTES;
   }
 
   /**
@@ -39,13 +39,13 @@ export class SealedChunks {
     const taken = piece.subarray(from, from + room);
     this.#writer.raw(taken);
     this.#stateBytes += taken.length;
-    if (taken.length === room) this.#seal();
+    if (taken.length === room) this.#appendChecksum();
     return taken.length;
   }
 
   /** Completes the last chunk, which may be shorter. */
   end(): void {
-    if (this.#writer.length > this.#start) this.#seal();
+    if (this.#writer.length > this.#start) this.#appendChecksum();
   }
 
   /** The chunks since the last `reset`, valid until the next call. */
@@ -58,7 +58,7 @@ export class SealedChunks {
     this.#start = 0;
   }
 
-  #seal(): void {
+  #appendChecksum(): void {
     const chunk = this.#writer.view().subarray(this.#start);
     this.#writer.u32(chunkChecksum(chunk, this.#slot, this.#index));
     this.#start = this.#writer.length;
