@@ -19,7 +19,7 @@ export async function runJoin(system: SynodSystem, load: LoadProcess, directory:
   const before = await quietWindows(system, load);
   const outside = new NodeProcesses({ directory });
   try {
-    const { url } = await outside.launch("newcomer");
+    const { url } = await outside.launch("new-member");
     const startedAtMs = performance.now();
     const during: LoadResult[] = [];
     const added = add(system.urls()[0] as string, new URL(url).host);

@@ -118,10 +118,10 @@ async function add(
   { learner, wait, ...flags }: WaitFlags & { readonly learner?: true },
 ): Promise<void> {
   const client = await clientFor(flags);
-  const newcomer = await client.add(address, flags);
-  if (newcomer.role === "learner") await requireUniqueName(client, newcomer);
-  if (learner === true) return void process.stdout.write(`${newcomer.name} is a learner\n`);
-  await becomeVoter(client, newcomer, { waitMs: toMs(wait), force: flags.force });
+  const newMember = await client.add(address, flags);
+  if (newMember.role === "learner") await requireUniqueName(client, newMember);
+  if (learner === true) return void process.stdout.write(`${newMember.name} is a learner\n`);
+  await becomeVoter(client, newMember, { waitMs: toMs(wait), force: flags.force });
 }
 
 async function promote(member: string, { replaces, ...flags }: Flags & { readonly replaces?: string }): Promise<void> {
@@ -177,9 +177,9 @@ async function replace(member: string, address: string, { wait, ...flags }: Wait
   }
   if (member !== old.id) printId(member, old.id);
   if (old.role === "learner") return await replaceLearner(client, old, address, flags);
-  const newcomer = await client.add(address, flags);
-  if (newcomer.role === "voter") throw notNew(newcomer, old, address);
-  await becomeVoter(client, newcomer, { waitMs: toMs(wait), force: flags.force, replaces: old.id });
+  const newMember = await client.add(address, flags);
+  if (newMember.role === "voter") throw notNew(newMember, old, address);
+  await becomeVoter(client, newMember, { waitMs: toMs(wait), force: flags.force, replaces: old.id });
 }
 
 function notNew(found: MemberEntry, old: MemberEntry, address: string): SynodError {
@@ -199,13 +199,13 @@ async function replaceLearner(client: AdminClient, old: MemberEntry, address: st
   show(await client.members());
 }
 
-async function becomeVoter(client: AdminClient, newcomer: MemberEntry, options: CatchUpOptions): Promise<void> {
+async function becomeVoter(client: AdminClient, newMember: MemberEntry, options: CatchUpOptions): Promise<void> {
   process.stderr.write(
-    newcomer.role === "voter"
-      ? `${newcomer.name} is already a voter\n`
-      : `${newcomer.name} is a learner; waiting for it to catch up\n`,
+    newMember.role === "voter"
+      ? `${newMember.name} is already a voter\n`
+      : `${newMember.name} is a learner; waiting for it to catch up\n`,
   );
-  show(await catchUpAndPromote(client, newcomer, options));
+  show(await catchUpAndPromote(client, newMember, options));
 }
 
 async function move(urls: string[], { wait, ...keyFlags }: KeyFlags & { readonly wait: number }): Promise<void> {

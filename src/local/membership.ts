@@ -22,8 +22,8 @@ export interface MembershipTask {
 /** Makes a running node a learner, then a voter once it has caught up. Completes an interrupted earlier call. */
 export async function joinCluster(task: MembershipTask): Promise<void> {
   const client = clientOf(task, (nodes) => othersOf(task, nodes));
-  const newcomer = await client.add(new URL(task.node.url).host);
-  await client.promoteWhenCaughtUp(newcomer, { waitMs: CATCH_UP_MS });
+  const newMember = await client.add(new URL(task.node.url).host);
+  await client.promoteWhenCaughtUp(newMember, { waitMs: CATCH_UP_MS });
 }
 
 /**

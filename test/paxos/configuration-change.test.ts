@@ -89,19 +89,19 @@ describe("a change of the configuration", () => {
   });
 
   it("lets a new member take the name and the place of the voter that it replaces, even in a full configuration", () => {
-    const newcomer = { ...memberInfo(3), name: "2" };
-    expect(changeConfiguration(members([1, 2]), { type: "addLearner", member: newcomer })).toHaveProperty(
+    const newMember = { ...memberInfo(3), name: "2" };
+    expect(changeConfiguration(members([1, 2]), { type: "addLearner", member: newMember })).toHaveProperty(
       "configuration",
     );
-    expect(changeConfiguration({ ...members([1, 2]), learners: [newcomer] }, promote(3, 2))).toHaveProperty(
+    expect(changeConfiguration({ ...members([1, 2]), learners: [newMember] }, promote(3, 2))).toHaveProperty(
       "configuration",
     );
     const voters = many(MAX_MEMBERS);
     const replaces = voters[0]?.id ?? null;
     expect(
       changeConfiguration(
-        { voters, learners: [newcomer], removed: [] },
-        { type: "promote", memberId: newcomer.id, replaces },
+        { voters, learners: [newMember], removed: [] },
+        { type: "promote", memberId: newMember.id, replaces },
       ),
     ).toHaveProperty("configuration");
   });

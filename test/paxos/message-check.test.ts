@@ -100,10 +100,10 @@ describe("a message from member 2", () => {
 });
 
 it("a member that has promised nothing yet accepts the round of an old cluster, but not every round", () => {
-  const newcomer: Receiver = { self: memberIdOf(3), round: 0, leader: null, conflictsWith: () => false };
+  const newMember: Receiver = { self: memberIdOf(3), round: 0, leader: null, conflictsWith: () => false };
   const prepare = (round: number): Message => ({ type: "prepare", ballot: ballot(round, 2), fromSlot: slot(1) });
-  expect(faultIn(memberIdOf(2), prepare(2 ** 30), newcomer)).toBeNull();
-  expect(faultIn(memberIdOf(2), prepare(2 ** 50), newcomer)).toContain("absurdly high");
+  expect(faultIn(memberIdOf(2), prepare(2 ** 30), newMember)).toBeNull();
+  expect(faultIn(memberIdOf(2), prepare(2 ** 50), newMember)).toContain("absurdly high");
 });
 
 it("a late acknowledgement of an earlier ballot may name slots that the leader has not proposed again", () => {

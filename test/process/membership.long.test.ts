@@ -8,7 +8,7 @@ import { STEPS, type Step, StepKiller } from "./step-killer.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
 import { get, put } from "../harness/process/http.ts";
 import { type LoadRun, underLoad } from "../harness/process/load-run.ts";
-import { withNewcomers } from "../harness/process/separate-members.ts";
+import { withNewMembers } from "../harness/process/separate-members.ts";
 
 /** A client that uses all running members in turn, and retries after errors that may be temporary. */
 function retrying(cluster: TestCluster): AdminClient {
@@ -103,7 +103,8 @@ async function changeWithKill(
 }
 
 /**
- * Transfers leadership to a node of the cluster if a newcomer leads, because `StepKiller` does not follow newcomers.
+ * Transfers leadership to a node of the cluster if a new member leads, because `StepKiller` does not follow new
+ * members.
  */
 async function makeNodeLead(cluster: TestCluster): Promise<void> {
   const [first = ""] = cluster.names;
@@ -125,7 +126,7 @@ it("a membership change whose leader is killed at any step takes effect once aft
     const calls = retrying(cluster);
     const through = (): string[] => cluster.reachable().map(({ url }) => url);
     for (const [number, step] of STEPS.entries()) {
-      await withNewcomers(cluster, [`x${number}`, `y${number}`], async (first, second) => {
+      await withNewMembers(cluster, [`x${number}`, `y${number}`], async (first, second) => {
         const title = `leader killed at ${step} of an addition, a promotion, a replacement and a removal`;
         await underLoad(cluster, { name: title, seed: number, retries: 3, through }, async (load) => {
           const withKill = (
@@ -162,7 +163,7 @@ const VOTERS = ["n1", "n2", "n3"];
 describe("three members", () => {
   it("refuse impossible or unsafe changes with an error code, and --force overrides only the check for a live majority", () =>
     withCluster({ nodes: 3, disk: "real" }, (cluster) =>
-      withNewcomers(cluster, ["x1"], async (newcomer) => {
+      withNewMembers(cluster, ["x1"], async (newMember) => {
         const { name: leader, url } = await cluster.leader();
         const [one = "", other = ""] = VOTERS.filter((name) => name !== leader);
         const calls = at(url);
@@ -171,25 +172,25 @@ describe("three members", () => {
         await expect(calls.promote("nobody")).rejects.toMatchObject({ code: "SYNOD_ERR_NO_SUCH_MEMBER" });
         await expect(calls.add("127.0.0.1:1")).rejects.toMatchObject({ code: "SYNOD_ERR_UNREACHABLE" });
 
-        const learner = await calls.add(newcomer.address);
+        const learner = await calls.add(newMember.address);
         const { configuration } = before;
         const idOf = (name: string): string => before.members.find((member) => member.name === name)?.id ?? "";
         await expect(calls.remove(one, { configuration })).rejects.toMatchObject({
           code: "SYNOD_ERR_STALE_CONFIGURATION",
         });
-        expect((await calls.add(newcomer.address, { configuration })).id).toBe(learner.id);
-        await newcomer.untilServing();
+        expect((await calls.add(newMember.address, { configuration })).id).toBe(learner.id);
+        await newMember.untilServing();
         await expect(calls.transferLeadership(learner.id)).rejects.toMatchObject({ code: "SYNOD_ERR_NO_SUCH_MEMBER" });
 
-        newcomer.pause();
+        newMember.pause();
         await until("the leader notices that the learner is paused", async () =>
           (await calls.members()).members.find(({ id }) => id === learner.id)?.caughtUp === false ? null : "not yet",
         );
         await expect(calls.promote(learner.id)).rejects.toMatchObject({ code: "SYNOD_ERR_LEARNER_LAGS" });
-        newcomer.resume();
+        newMember.resume();
         await calls.promoteWhenCaughtUp(learner, { waitMs: STEP_TIMEOUT_MS });
         await calls.remove(learner.id);
-        await expect(calls.add(newcomer.address)).rejects.toMatchObject({ code: "SYNOD_ERR_MEMBER_REMOVED" });
+        await expect(calls.add(newMember.address)).rejects.toMatchObject({ code: "SYNOD_ERR_MEMBER_REMOVED" });
 
         await cluster.kill(other);
         await until(`the leader notices that ${other} is down`, async () =>
@@ -209,7 +210,7 @@ describe("three members", () => {
 
   it("make only one membership change at a time", () =>
     withCluster({ nodes: 3, disk: "real", electionTimeoutMs: 5_000 }, (cluster) =>
-      withNewcomers(cluster, ["x1", "x2"], async (x1, x2) => {
+      withNewMembers(cluster, ["x1", "x2"], async (x1, x2) => {
         const { name: leader, url } = await cluster.leader();
         const followers = VOTERS.filter((name) => name !== leader);
         // Without the followers no entry can be chosen.
@@ -231,31 +232,31 @@ describe("three members", () => {
 
 it("a removed member that restarts learns of its removal, refuses requests and does not disturb the others", () =>
   withCluster({ nodes: 3, disk: "real", electionTimeoutMs: 5_000 }, (cluster) =>
-    withNewcomers(cluster, ["present", "away"], async (present, away) => {
+    withNewMembers(cluster, ["present", "away"], async (present, away) => {
       const calls = retrying(cluster);
-      for (const newcomer of [present, away]) {
-        await calls.promoteWhenCaughtUp(await calls.add(newcomer.address), { waitMs: STEP_TIMEOUT_MS });
+      for (const newMember of [present, away]) {
+        await calls.promoteWhenCaughtUp(await calls.add(newMember.address), { waitMs: STEP_TIMEOUT_MS });
       }
       const { name: leader } = await cluster.leader();
       const [asked = ""] = VOTERS.filter((name) => name !== leader);
       // One of them is running when it is removed, the other is not.
       await away.kill();
-      for (const newcomer of [away, present]) await calls.remove(newcomer.name);
+      for (const newMember of [away, present]) await calls.remove(newMember.name);
       await present.untilRole("removed");
       await present.kill();
       const { leader: leads, ballot } = await cluster.status(asked);
       await underLoad(cluster, { name: "removed members come back", seed: 1 }, async (load) => {
-        for (const newcomer of [present, away]) {
-          await newcomer.start();
-          await newcomer.untilRole("removed");
-          expect(await put(newcomer.url, "k", "v")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
-          expect(await get(newcomer.url, "k")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
-          expect(await get(newcomer.url, "k?consistency=local")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
-          await expect(at(newcomer.url).members()).rejects.toMatchObject({ code: "SYNOD_ERR_LEFT" });
+        for (const newMember of [present, away]) {
+          await newMember.start();
+          await newMember.untilRole("removed");
+          expect(await put(newMember.url, "k", "v")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
+          expect(await get(newMember.url, "k")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
+          expect(await get(newMember.url, "k?consistency=local")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
+          await expect(at(newMember.url).members()).rejects.toMatchObject({ code: "SYNOD_ERR_LEFT" });
           await load.acknowledged(300);
         }
       });
-      for (const newcomer of [present, away]) expect((await newcomer.status()).role).toBe("removed");
+      for (const newMember of [present, away]) expect((await newMember.status()).role).toBe("removed");
       // The removed members did not campaign, because a new ballot would have been promised.
       expect(await cluster.status(asked)).toMatchObject({ leader: leads, ballot });
     }),

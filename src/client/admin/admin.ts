@@ -92,10 +92,10 @@ export class AdminClient {
    */
   async add(address: string, options: ChangeOptions & { readonly id?: string | undefined } = {}): Promise<MemberEntry> {
     const { members, added } = await this.#callForMembers((member) => member.add(address, options));
-    const newcomer = members.find(({ id }) => id === added);
-    if (newcomer === undefined)
+    const newMember = members.find(({ id }) => id === added);
+    if (newMember === undefined)
       throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `${address} was added, and has been removed since.`);
-    return newcomer;
+    return newMember;
   }
 
   promote(id: string, options: ChangeOptions & { readonly replaces?: string | undefined } = {}): Promise<Members> {

@@ -17,8 +17,8 @@ interface Share<Id> extends Candidate<Id> {
  * read the same revision agree. Ties go by the order of `workers`.
  *
  * A partition leaves its owner only for a worker that has stayed, and has at least two fewer. With equal lists, counts
- * then differ by at most one, and no such assignment moves fewer partitions. A newcomer may be dead already, so it gets
- * a free partition only if no worker that has stayed lists it.
+ * then differ by at most one, and no such assignment moves fewer partitions. A new worker may be dead already, so it
+ * gets a free partition only if no worker that has stayed lists it.
  */
 export function assign<Id>(
   workers: readonly Candidate<Id>[],

@@ -105,7 +105,7 @@ async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> 
     return { more, keys: keys.filter((key) => lockNameOf(key, id) !== null && byteStringOf(key).startsWith(prefix)) };
   });
   const keys = lists.flatMap((list) => list.keys);
-  // The revision leaves out newcomers, whose predecessors may be missing.
+  // The revision leaves out new workers, whose predecessors may be missing.
   const pages = await reader.map(keys.slice(0, MAX_LEASES), (key) =>
     reader.range(oneKey(key), { limit: 1, only: "keys", revision }),
   );

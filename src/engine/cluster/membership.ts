@@ -22,7 +22,7 @@ export interface Membership {
    * is given.
    */
   add(
-    newcomer: { readonly address: string; readonly id?: MemberId },
+    newMember: { readonly address: string; readonly id?: MemberId },
     plan: ChangePlan,
   ): Promise<Members & { readonly added: string }>;
   /** Makes a learner a voter. With `replaces`, it takes the place of that voter in the same step. */

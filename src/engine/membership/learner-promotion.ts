@@ -6,7 +6,7 @@ import type { MemberEntry, ConfiguredMember } from "../cluster/types.ts";
 // that. The leader checks the request again in paxos/reconfiguration.ts, with `Followers.isCaughtUp`.
 
 /** The process that runs under this name now, and is to become a voter. */
-export interface Newcomer extends ConfiguredMember {
+export interface NewMember extends ConfiguredMember {
   /** Whether it has its bootstrap record. */
   readonly bootstrapped: boolean;
   /** The id of the voter whose place it takes. */
@@ -22,10 +22,10 @@ export type JoinStep =
 /**
  * Returns the next step in making a new member a voter (rule 17, learner first). The function is stateless, so anybody
  * can resume a join. The caller decides who may join. `wasRemoved` is certain only if `members` is newer than the
- * newcomer's record.
+ * new member's record.
  */
 export function nextJoinStep(
-  { id, name, address, bootstrapped, replaces }: Newcomer,
+  { id, name, address, bootstrapped, replaces }: NewMember,
   members: readonly Pick<MemberEntry, "id" | "name" | "role" | "caughtUp">[],
 ): JoinStep {
   // Remove an earlier learner of this name: it has lost its disk, so it never catches up, but it blocks the name.

@@ -1,7 +1,7 @@
 import { membersNamed } from "../cluster/members-named.ts";
 import type { Members } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { askNewcomer, sendBootstrapRecord } from "../calls/newcomer.ts";
+import { askNewMember, sendBootstrapRecord } from "../calls/new-member.ts";
 import type { Fetch } from "../calls/http-call.ts";
 import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
@@ -59,21 +59,21 @@ export class MembershipService implements Membership {
   }
 
   async add(
-    newcomer: { readonly address: string; readonly id?: MemberId },
+    newMember: { readonly address: string; readonly id?: MemberId },
     plan: ChangePlan,
   ): Promise<Members & { readonly added: string }> {
-    const url = `http://${newcomer.address}`;
+    const url = `http://${newMember.address}`;
     this.#deps.member();
     const { cluster, origin } = this.#deps.record();
-    const { id: memberId, name } = await askNewcomer(
+    const { id: memberId, name } = await askNewMember(
       this.#deps.fetch,
       url,
       cluster,
-      newcomer.id ?? null,
+      newMember.id ?? null,
       this.#deps.stateVersion(),
       this.#deps.machine,
     );
-    const address = newcomer.id === undefined ? this.#keptAddress(memberId, newcomer.address) : newcomer.address;
+    const address = newMember.id === undefined ? this.#keptAddress(memberId, newMember.address) : newMember.address;
     const view = await this.#change({ type: "addLearner", member: { id: memberId, name, address } }, plan);
     const { configuration, configurationSlot } = view;
     await sendBootstrapRecord(this.#deps.fetch, url, memberId, { cluster, origin, configuration, configurationSlot });

@@ -20,7 +20,7 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
   const existing = hasCluster || given.text("initial-cluster-state") === "existing";
   // etcdctl prints other unstarted members without a name.
   if (existing) members.delete("");
-  // With learners, a cluster can outgrow a list of initial members. A newcomer needs only some of its members.
+  // With learners, a cluster can outgrow a list of initial members. A new member needs only some of its members.
   const others = [...members.keys()].filter((peer) => peer !== name);
   if (existing) for (const peer of others.slice(MAX_MEMBERS - 1)) members.delete(peer);
   const maxLearners = given.number("max-learners");

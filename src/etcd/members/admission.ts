@@ -4,7 +4,7 @@ import { isMemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { addressOf, type Listed, type MemberAttributes, withEntry } from "./attributes.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
-import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";
+import { type NewMember, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 export interface AdmissionParts {
   readonly attributes: MemberAttributes;
@@ -21,38 +21,38 @@ export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, member
 
 /**
  * Takes the next steps that turn a reservation into a member (rule 17, learner first). Each step is durable and can be
- * repeated, so the next leader resumes. The cluster calls the newcomer, so no outsider can ask to join.
+ * repeated, so the next leader resumes. The cluster calls the new member, so no outsider can ask to join.
  */
 export async function admit(parts: AdmissionParts, listed: Listed): Promise<void> {
   const { info, clientUrls } = listed;
   // A member that has published its URLs has applied the log.
   const caughtUp = info !== null && clientUrls.length > 0;
-  const newcomer = caughtUp ? { ...info, bootstrapped: true } : await findNewcomer(parts, listed);
-  if (!newcomer.bootstrapped) await claimReservation(parts.attributes, listed, newcomer);
-  const step = nextJoinStep(newcomer, info === null ? [] : [{ ...info, role: "learner", caughtUp }]);
+  const newMember = caughtUp ? { ...info, bootstrapped: true } : await findNewMember(parts, listed);
+  if (!newMember.bootstrapped) await claimReservation(parts.attributes, listed, newMember);
+  const step = nextJoinStep(newMember, info === null ? [] : [{ ...info, role: "learner", caughtUp }]);
   await takeJoinStep(parts.membership, step, {});
 }
 
-/** A reservation serves only one member id. Throws if the newcomer may not have it. */
-async function claimReservation(attributes: MemberAttributes, listed: Listed, newcomer: Newcomer): Promise<void> {
+/** A reservation serves only one member id. Throws if the new member may not have it. */
+async function claimReservation(attributes: MemberAttributes, listed: Listed, newMember: NewMember): Promise<void> {
   await attributes.edit((entries) => {
     const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);
-    if (entry?.peerUrls.some((url) => addressOf(url) === newcomer.address) !== true)
+    if (entry?.peerUrls.some((url) => addressOf(url) === newMember.address) !== true)
       throw new Error("Its reservation has changed.");
-    if (entry.memberId === newcomer.id) return entries;
+    if (entry.memberId === newMember.id) return entries;
     if (entry.memberId !== null) throw new Error("It has lost its data. Remove it, and add it again.");
-    if (attributes.list().some(({ memberId }) => memberId === newcomer.id))
-      throw new Error(`The process at ${newcomer.address} is a member already.`);
-    if (attributes.wasRemoved(newcomer.id))
+    if (attributes.list().some(({ memberId }) => memberId === newMember.id))
+      throw new Error(`The process at ${newMember.address} is a member already.`);
+    if (attributes.wasRemoved(newMember.id))
       throw new Error(
-        `The process at ${newcomer.address} was removed from this cluster. Restart it with an empty directory.`,
+        `The process at ${newMember.address} was removed from this cluster. Restart it with an empty directory.`,
       );
-    return withEntry(entries, { ...entry, memberId: newcomer.id });
+    return withEntry(entries, { ...entry, memberId: newMember.id });
   });
 }
 
 /** The process at one of the reserved addresses. Throws if no address answers. */
-async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Listed): Promise<Newcomer> {
+async function findNewMember(parts: AdmissionParts, { peerUrls, memberId }: Listed): Promise<NewMember> {
   const ask = async (address: string) => ({ address, status: await clientOf(parts, address).status() });
   const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
     ({ errors }: AggregateError) => Promise.reject(errors[0]),

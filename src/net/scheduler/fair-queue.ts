@@ -6,7 +6,7 @@ export interface Competitor {
   usedMs: number;
 }
 
-/** More than one turn, so that a newcomer goes before those that have not had their turn in this round. */
+/** More than one turn, so that a new flow goes before those that have not had their turn in this round. */
 const HEAD_START_MS = 1;
 
 /**
@@ -36,7 +36,7 @@ export class FairQueue<T extends Competitor> {
   /** Counts a turn, and puts the competitor back if it `hasMore` to do. */
   charge(competitor: T, ms: number, hasMore: boolean): void {
     competitor.usedMs += ms;
-    // Without this, an endless row of newcomers would stop the clock, and starve everybody who has had a turn.
+    // Without this, an endless row of new flows would stop the clock, and starve everybody who has had a turn.
     this.#clockMs += ms / (this.#heap.size + 1);
     if (hasMore) this.#heap.add(competitor);
   }

@@ -191,7 +191,7 @@ export class AuthorizedService implements Service {
   get membership(): Membership {
     return {
       members: () => this.#service.membership.members(),
-      add: async (newcomer, plan) => this.#withKey("add a member").membership.add(newcomer, plan),
+      add: async (newMember, plan) => this.#withKey("add a member").membership.add(newMember, plan),
       promote: async (id, plan) => this.#withKey("promote a member").membership.promote(id, plan),
       remove: async (id, plan) => this.#withKey("remove a member").membership.remove(id, plan),
       transferLeadership: async (id) => this.#withKey("transfer leadership").membership.transferLeadership(id),

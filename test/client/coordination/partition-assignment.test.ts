@@ -56,7 +56,7 @@ it.each(["joins", "leaves"])("moves only the share of a worker that %s, also whi
   fc.assert(property, RUNS);
 });
 
-it("gives a newcomer only partitions that have no owner, and that no worker that has stayed can take", () => {
+it("gives a new worker only partitions that have no owner, and that no worker that has stayed can take", () => {
   const property = fc.property(anyIds, anyCount, anyOwners, fc.nat(4), (ids, count, owners, stayers) => {
     const workers = equalWorkers(ids, count).map((worker) => ({ ...worker, stayed: worker.id < stayers }));
     const after = next(workers, owners);

@@ -33,21 +33,21 @@ it("moves only the share of a worker that joins or leaves, with one lease for ea
   expect(warnings).toEqual([]);
 });
 
-/** Such a worker is a newcomer for the whole test. */
+/** Such a worker is a new worker for the whole test. */
 const NEW = { ttlMs: 7_200_000 };
 
-it.each(["are killed", "close"])("moves nothing to newcomers that %s, not even a free partition", async (end) => {
+it.each(["are killed", "close"])("moves nothing to new workers that %s, not even a free partition", async (end) => {
   const { client, service, connect, crew } = await startAlone();
   const second = connect();
   void crew.join("b", second, TWELVE);
   await crew.reaches({ a: 6, b: 6 });
   for (const own of ["x", "y", "z"]) {
     const { api, endpoint } = await startApi({}, service);
-    const newcomer = connect({ endpoints: [endpoint] });
-    void crew.join(own, newcomer, [...TWELVE, own], NEW).catch(() => {});
+    const newWorker = connect({ endpoints: [endpoint] });
+    void crew.join(own, newWorker, [...TWELVE, own], NEW).catch(() => {});
     await eventually(() => crew.running.has(own), "it runs the partition that only it lists");
     if (end === "are killed") await api.close();
-    await newcomer.close(end === "close" ? {} : { timeoutMs: 1 });
+    await newWorker.close(end === "close" ? {} : { timeoutMs: 1 });
   }
   expect((await client.leases()).leases).toHaveLength(end === "close" ? 2 : 5);
   await second.close();
@@ -55,7 +55,7 @@ it.each(["are killed", "close"])("moves nothing to newcomers that %s, not even a
   expect(crew.starts).toHaveLength(12 + 6 + 3 + 6);
 });
 
-it.each(["closes", "loses its lease"])("lets newcomers take over at once when the last owner %s", async (end) => {
+it.each(["closes", "loses its lease"])("lets new workers take over at once when the last owner %s", async (end) => {
   const [{ client, connect }, crew] = [await start(), new Crew()];
   const first = new Crew();
   void first.join("a", client, TWELVE, NEW);

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { nextJoinStep } from "../../../src/engine/membership/learner-promotion.ts";
 
-const NEWCOMER = { id: "new", name: "c", address: "c:1" };
-const OWN = { ...NEWCOMER, role: "learner", caughtUp: true } as const;
+const NEW_MEMBER = { id: "new", name: "c", address: "c:1" };
+const OWN = { ...NEW_MEMBER, role: "learner", caughtUp: true } as const;
 const OLD_VOTER = { ...OWN, id: "old", role: "voter" } as const;
 /** Neither a voter of the same name nor a learner of another name changes a step. */
 const BYSTANDERS = [OLD_VOTER, { ...OWN, id: "other", name: "d" }];
@@ -11,7 +11,7 @@ const REMOVE = { type: "removeStale", id: "lost" };
 
 it.each([
   // The list has, the step without a bootstrap record, and the step with one.
-  ["no trace of the newcomer", [], ADD, { type: "wasRemoved" }],
+  ["no trace of the new member", [], ADD, { type: "wasRemoved" }],
   ["another learner of its name", [{ ...OWN, id: "lost" }], REMOVE, REMOVE],
   ["it as a silent learner", [{ ...OWN, caughtUp: null }], ADD, { type: "catchUp" }],
   ["it as a learner that lags", [{ ...OWN, caughtUp: false }], ADD, { type: "catchUp" }],
@@ -20,11 +20,11 @@ it.each([
   ["it as a voter that lags", [{ ...OWN, role: "voter", caughtUp: false }], ADD, { type: "done" }],
 ] as const)("a join goes on from a list that has %s", (_, listed, ...steps) => {
   for (const members of [listed, [...BYSTANDERS, ...listed]]) {
-    const stepOf = (bootstrapped: boolean) => nextJoinStep({ ...NEWCOMER, bootstrapped, replaces: "old" }, members);
+    const stepOf = (bootstrapped: boolean) => nextJoinStep({ ...NEW_MEMBER, bootstrapped, replaces: "old" }, members);
     expect([false, true].map(stepOf)).toEqual(steps);
   }
 });
 
-it("a newcomer takes the place of its namesake only if the caller says so", () => {
-  expect(nextJoinStep({ ...NEWCOMER, bootstrapped: true }, [OLD_VOTER, OWN])).toEqual({ type: "promote", id: "new" });
+it("a new member takes the place of its namesake only if the caller says so", () => {
+  expect(nextJoinStep({ ...NEW_MEMBER, bootstrapped: true }, [OLD_VOTER, OWN])).toEqual({ type: "promote", id: "new" });
 });

@@ -11,8 +11,8 @@ import { add, change, initialMember, joining, list, type Member, says, started }
  */
 const CALLS = ["GET /v1/status", "GET /v1/bootstrap", "POST /v1/bootstrap"];
 
-/** A newcomer behind a proxy. Until `heal`, `fault` answers one call in its place. */
-async function newcomer(leader: Member, call: string, fault: (response: ServerResponse) => void) {
+/** A new member behind a proxy. Until `heal`, `fault` answers one call in its place. */
+async function newMember(leader: Member, call: string, fault: (response: ServerResponse) => void) {
   const [url, target] = [await freeUrl("http"), await freeUrl("http")];
   const hit = Promise.withResolvers<void>();
   let healed = false;
@@ -24,7 +24,7 @@ async function newcomer(leader: Member, call: string, fault: (response: ServerRe
     );
     incoming.pipe(sent.on("error", () => response.destroy()));
   });
-  // The newcomer dials the link.
+  // The new member dials the link.
   proxy.on("upgrade", (_, socket) => socket.destroy());
   onTestFinished(() => proxy.close().closeAllConnections());
   await once(proxy.listen(Number(new URL(url).port), "127.0.0.1"), "listening");
@@ -38,7 +38,7 @@ const hangUp = (response: ServerResponse): void => void response.destroy();
 
 it.each(CALLS.slice(1))("a restarted leader resumes an admission that failed at %s", async (call) => {
   const a = await initialMember();
-  const { b, ID, heal } = await newcomer(a, call, hangUp);
+  const { b, ID, heal } = await newMember(a, call, hangUp);
   await a.stop();
   heal();
   await start(a.url, a.flags);
@@ -47,7 +47,7 @@ it.each(CALLS.slice(1))("a restarted leader resumes an admission that failed at 
 
 it.each(CALLS.slice(1))("a member that is removed before %s stays out, and uses up no reservation", async (call) => {
   const a = await initialMember();
-  const { b, url, ID, heal } = await newcomer(a, call, hangUp);
+  const { b, url, ID, heal } = await newMember(a, call, hangUp);
   await change(a, "remove", { ID });
   expect(await list(a)).toHaveLength(1);
   expect(a.service.configuration).toMatchObject({ learners: [], removed: [b.service.identity().id] });
@@ -62,13 +62,13 @@ it.each(CALLS.slice(1))("a member that is removed before %s stays out, and uses 
 it.each(CALLS)("the leader reads no huge answer to %s", async (call) => {
   const outcome = Promise.withResolvers<string>();
   const megabytes = Array(64).fill(Buffer.alloc(2 ** 20));
-  await newcomer(await initialMember(), call, (response) => {
+  await newMember(await initialMember(), call, (response) => {
     pipeline(Readable.from(megabytes), response, (error) => outcome.resolve(error ? "cut off" : "read"));
   });
   expect(await outcome.promise).toBe("cut off");
 });
 
-it("a forgotten reservation does not capture the newcomer of another cluster", async () => {
+it("a forgotten reservation does not capture the new member of another cluster", async () => {
   const [a, outsider, url] = [await initialMember(), await initialMember(), await freeUrl("http")];
   await add(outsider, url);
   // etcd accepts another name for the same host.
@@ -88,7 +88,7 @@ it("a member that was added as a voter serves no client until it votes", async (
   await namesake.removed;
 });
 
-it("a newcomer takes a list with more members than can bootstrap a cluster", async () => {
+it("a new member takes a list with more members than can bootstrap a cluster", async () => {
   const [a, url] = [await initialMember(), await freeUrl("http")];
   const flags = joining("b", url, a.url);
   const others = Array.from({ length: 8 }, (_, index) => `m${index}=http://127.0.0.1:${index + 2}`);

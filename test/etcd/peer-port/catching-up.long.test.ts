@@ -4,7 +4,7 @@ import { certified, freeUrl, PATIENCE, start } from "./members.ts";
 
 const ENTRY = { key: btoa("key"), value: btoa("x".repeat(100_000)) };
 
-it("with certificates, a newcomer gets its data and its id from a snapshot", async () => {
+it("with certificates, a new member gets its data and its id from a snapshot", async () => {
   const first = await started(await start(await freeUrl(), certified(), { snapshotBytes: 50_000 }));
   const url = await freeUrl();
   const ID = await add(first, url);

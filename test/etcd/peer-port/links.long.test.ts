@@ -107,7 +107,7 @@ it("verified peers fence a member that returns with an old copy of its directory
   await expect.poll(() => restored.service.status().fence?.kind, PATIENCE).toBe("copied");
 });
 
-it("a cluster keeps its data when it turns on TLS, and then admits only a newcomer with a trusted certificate", async () => {
+it("a cluster keeps its data when it turns on TLS, and then admits only a new member with a trusted certificate", async () => {
   const entry = { key: btoa("key"), value: btoa("value") };
   const plain = await start(await freeUrl("http"), {});
   await plain.ready();

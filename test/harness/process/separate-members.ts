@@ -165,10 +165,10 @@ export interface SeparateMember {
 }
 
 /** Starts an empty member for each name, which `cluster` can add. Runs `body` with them, and ends them. */
-export async function withNewcomers<const Names extends readonly string[]>(
+export async function withNewMembers<const Names extends readonly string[]>(
   cluster: TestCluster,
   names: Names,
-  body: (...newcomers: { [Name in keyof Names]: SeparateMember }) => Promise<void>,
+  body: (...newMembers: { [Name in keyof Names]: SeparateMember }) => Promise<void>,
 ): Promise<void> {
   // In the cluster's directory, their logs stay after a failure.
   const members = new SeparateMembers({
@@ -178,8 +178,8 @@ export async function withNewcomers<const Names extends readonly string[]>(
   });
   try {
     const flags = ["--peers-file", join(cluster.directory, "peers.json")];
-    const newcomers = await Promise.all(names.map((name) => members.add(name, flags)));
-    await body(...(newcomers as { [Name in keyof Names]: SeparateMember }));
+    const newMembers = await Promise.all(names.map((name) => members.add(name, flags)));
+    await body(...(newMembers as { [Name in keyof Names]: SeparateMember }));
   } finally {
     await members.shutdown(0);
   }

@@ -132,9 +132,9 @@ async function changeMembers(
     return {};
   }
   const { address } = JSON.parse(body) as { address: string };
-  const newcomer = (await (await fetch(`http://${address}/v1/bootstrap`)).json()) as { id: string; name: string };
-  saveMember({ id: newcomer.id, name: newcomer.name, address, role: "learner", caughtUp: true });
-  return { added: newcomer.id };
+  const newMember = (await (await fetch(`http://${address}/v1/bootstrap`)).json()) as { id: string; name: string };
+  saveMember({ id: newMember.id, name: newMember.name, address, role: "learner", caughtUp: true });
+  return { added: newMember.id };
 }
 
 async function answerMembership(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -44,13 +44,13 @@ describe("POST /v1/members", () => {
       { plannedFrom: 0, force: true },
     ],
     [{ address: "h:1", configuration: 12, force: false }, { address: "h:1" }, { plannedFrom: 12, force: false }],
-  ])("adds the member in %j", async (body, newcomer, plan) => {
+  ])("adds the member in %j", async (body, newMember, plan) => {
     const { url, service } = await startApi();
     expect(await json(post(`${url}/v1/members`, body))).toEqual({
       status: 200,
       body: { ...MEMBERS, added: "b".repeat(32) },
     });
-    expect(service.membership.calls).toEqual([["add", newcomer, plan]]);
+    expect(service.membership.calls).toEqual([["add", newMember, plan]]);
   });
 
   it.each([

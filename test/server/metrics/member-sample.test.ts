@@ -8,7 +8,7 @@ import type { LinkStatus } from "../../../src/engine/transport/link-status.ts";
 const SELF = memberId("1".repeat(32));
 const SECOND = memberId("2".repeat(32));
 const THIRD = memberId("3".repeat(32));
-const NEWCOMER = memberId("4".repeat(32));
+const NEW_MEMBER = memberId("4".repeat(32));
 
 const who = (name: string, id: typeof SELF): Configuration["voters"][number] => ({
   name,
@@ -17,7 +17,7 @@ const who = (name: string, id: typeof SELF): Configuration["voters"][number] => 
 });
 const CONFIGURATION: Configuration = {
   voters: [who("m1", SELF), who("m2", SECOND), who("m3", THIRD)],
-  learners: [who("m3", NEWCOMER)],
+  learners: [who("m3", NEW_MEMBER)],
   removed: [],
 };
 
@@ -102,7 +102,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
 
 describe("a sample of a member", () => {
   it("counts linked voters as reachable, and the member itself while it votes", () => {
-    const links = [link("m2", SECOND), link("m3", THIRD, { state: "down" }), link("m3", NEWCOMER)];
+    const links = [link("m2", SECOND), link("m3", THIRD, { state: "down" }), link("m3", NEW_MEMBER)];
     expect(sampleMember(sources({ links }))).toMatchObject({ voters: 3, learners: 1, quorum: 2, reachableVoters: 2 });
     expect(sampleMember(sources({ links, fence: { kind: "disk", reason: "EIO" } }))).toMatchObject({
       reachableVoters: 1,
@@ -127,11 +127,11 @@ describe("a sample of a member", () => {
   it("merges two members with the same name: up if one is up, summed counters, the smaller lag", () => {
     const links = [
       link("m3", THIRD, { state: "down", refused: "it was removed", sentBytes: 5 }),
-      link("m3", NEWCOMER, { sentBytes: 7 }),
+      link("m3", NEW_MEMBER, { sentBytes: 7 }),
     ];
     const member = leader([
       { memberId: THIRD, chosenThrough: 10 },
-      { memberId: NEWCOMER, chosenThrough: 98 },
+      { memberId: NEW_MEMBER, chosenThrough: 98 },
     ]);
     expect(sampleMember(sources({ links, member })).peers).toEqual([
       expect.objectContaining({ name: "m3", up: true, refused: false, sentBytes: 12, connects: 2, lagSlots: 2 }),

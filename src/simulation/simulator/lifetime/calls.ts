@@ -27,7 +27,7 @@ export function simulatedCalls(fleet: Surroundings, from: Host, to: string): Pee
   return {
     status: () => call(fleet, from, to, (host) => host.status()),
     members: () => ask((via) => via.members()),
-    add: (newcomer, plan) => ask((via) => via.add(newcomer, plan)),
+    add: (newMember, plan) => ask((via) => via.add(newMember, plan)),
     promote: (id, plan) => ask((via) => via.promote(id, plan)),
     remove: (id, plan) => ask((via) => via.remove(id, plan)),
   };

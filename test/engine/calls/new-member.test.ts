@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { askNewcomer, sendBootstrapRecord } from "../../../src/engine/calls/newcomer.ts";
+import { askNewMember, sendBootstrapRecord } from "../../../src/engine/calls/new-member.ts";
 import { scenarioConfiguration, memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
@@ -43,19 +43,19 @@ it("quotes the error of an added member that cannot store its record", async () 
   });
 });
 
-it("refuses a newcomer whose release does not understand the state", async () => {
+it("refuses a new member whose release does not understand the state", async () => {
   const reports = (newestStateVersion: number) => (): Promise<Response> =>
     Promise.resolve(
       Response.json({ name: "n4", id: memberIdOf(4), cluster: null, machine: "store", newestStateVersion }),
     );
   const ask = (fetch: () => Promise<Response>, stateVersion: number): Promise<unknown> =>
-    askNewcomer(fetch, "http://h:1", "c".repeat(32), null, stateVersion, "store");
+    askNewMember(fetch, "http://h:1", "c".repeat(32), null, stateVersion, "store");
   await expect(ask(reports(1), 2)).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
   await expect(ask(reports(1), 1)).resolves.toMatchObject({ name: "n4", machine: "store", newestStateVersion: 1 });
   await expect(ask(reports(2), 2)).resolves.toMatchObject({ newestStateVersion: 2 });
 });
 
-it("refuses a newcomer whose name no member can have, because the name would go into the log", async () => {
+it("refuses a new member whose name no member can have, because the name would go into the log", async () => {
   const identity = {
     name: "n".repeat(70_000),
     id: memberIdOf(4),
@@ -63,6 +63,6 @@ it("refuses a newcomer whose name no member can have, because the name would go 
     machine: "store",
     newestStateVersion: 1,
   };
-  const asked = askNewcomer(async () => Response.json(identity), "http://h:1", "c".repeat(32), null, 1, "store");
+  const asked = askNewMember(async () => Response.json(identity), "http://h:1", "c".repeat(32), null, 1, "store");
   await expect(asked.then(() => "accepted")).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
 });

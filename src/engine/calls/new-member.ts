@@ -16,7 +16,7 @@ const ATTEMPTS = 3;
  * `expected`, `SYNOD_ERR_OTHER_MACHINE` if it runs another `machine`, and `SYNOD_ERR_VERSION` if it does not understand
  * a state of `stateVersion`.
  */
-export async function askNewcomer(
+export async function askNewMember(
   fetch: Fetch,
   url: string,
   cluster: string,
@@ -52,16 +52,16 @@ export async function askNewcomer(
 export async function sendBootstrapRecord(
   fetch: Fetch,
   url: string,
-  newcomer: MemberId,
+  newMember: MemberId,
   bootstrap: BootstrapRecord,
 ): Promise<void> {
   const member = new MemberClient(url, { fetch, timeoutMs: CALL_MS });
   let refusal: SynodError | null = null;
   for (let made = 0; made < ATTEMPTS; made++) {
     const identity = await askIdentity(fetch, url, CALL_MS);
-    if (identity?.cluster === bootstrap.cluster && identity.id === newcomer) return;
+    if (identity?.cluster === bootstrap.cluster && identity.id === newMember) return;
     if (identity === null) continue;
-    const sent = await attempt(url, () => member.bootstrap(newcomer, bootstrap));
+    const sent = await attempt(url, () => member.bootstrap(newMember, bootstrap));
     if ("result" in sent) return;
     if (!isNoAnswer(sent.transient)) refusal = sent.transient;
   }
