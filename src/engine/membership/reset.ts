@@ -18,7 +18,7 @@ export interface ResetDeps extends ResetOptions {
   readonly self: MemberId;
   readonly fence: Fence | null;
   /** Whether this member's log has forked from a peer's, and this member has no quorum on its side. */
-  readonly disputed?: boolean;
+  readonly forked?: boolean;
   /** Whether this member has a bootstrap record. */
   readonly bootstrapped: boolean;
   /** The configuration that removed this member; null if it knows of none. */
@@ -38,13 +38,13 @@ export interface ResetDeps extends ResetOptions {
  *   the only copy of a chosen value (rule 16a, change done; rule 18, leaver still helps).
  */
 export async function checkReset(named: MemberId, deps: ResetDeps): Promise<void> {
-  const { self, fence, disputed = false, discardFork = false, force = false, bootstrapped, left, askMembers } = deps;
+  const { self, fence, forked = false, discardFork = false, force = false, bootstrapped, left, askMembers } = deps;
   if (named !== self)
     throw new SynodError(
       "SYNOD_ERR_WRONG_MEMBER_ID",
       `This member's id is ${self}, not ${named}. Nothing was deleted.`,
     );
-  if (disputed || fence?.kind === "forked") {
+  if (forked || fence?.kind === "forked") {
     if (discardFork) return;
     throw keptForkError();
   }

@@ -441,7 +441,7 @@ export class MemberService<M extends Member = Member> implements Service {
       ...options,
       self: this.#storage.identity.id,
       fence: this.fence,
-      disputed: this.#member?.status.has("forked") ?? false,
+      forked: this.#member?.status.has("forked") ?? false,
       bootstrapped: this.#storage.bootstrap !== null,
       left: this.#member?.status.has("removed") === true ? this.#member.core.status() : null,
       knownMembers: () => this.#knownMembers(),

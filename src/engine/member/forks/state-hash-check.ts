@@ -42,7 +42,7 @@ export interface StateHashCheckDeps {
   readonly status: Pick<MemberStatus, "setHashVerdict" | "enterFence">;
 }
 
-const VERDICTS = { sound: null, doubted: "maybeDiverged", diverged: "diverged", wrong: "diverged" } as const;
+const VERDICTS = { sound: null, maybeDiverged: "maybeDiverged", diverged: "diverged", wrong: "diverged" } as const;
 
 /**
  * Compares the hashes that one peer reports with this member's, slot by slot. All members do so, for
@@ -95,8 +95,8 @@ export class StateHashCheck {
   /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
   #confirmed: Checkpoint;
   /** The slot of the newest hash mismatch. This member serves again once a majority has confirmed its state there. */
-  #doubtedAt = 0;
-  #doubtedTicks = 0;
+  #differedAt = 0;
+  #divergedTicks = 0;
   /** How this member found that it contradicts a confirmed state. */
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
@@ -185,7 +185,7 @@ export class StateHashCheck {
   replaced(): void {
     this.#hasMended ||= this.#context.status.isDiverged;
     this.#wrongBy = null;
-    this.#doubtedAt = 0;
+    this.#differedAt = 0;
     this.#dissenters.clear();
     for (const link of this.#links.values()) link.sameAt = -1;
     this.applied();
@@ -196,11 +196,11 @@ export class StateHashCheck {
   tick(): void {
     const { peers, others } = this.#context;
     for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
-    this.#doubtedTicks = this.#context.status.isDiverged ? this.#doubtedTicks + 1 : 0;
+    this.#divergedTicks = this.#context.status.isDiverged ? this.#divergedTicks + 1 : 0;
     this.#settle();
     this.#mend();
     // A diverged member takes no snapshots, so its WAL keeps growing. Fence it before the disk is full.
-    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.taker.isOverdue)
+    if (this.#divergedTicks > MEND_TICKS && this.#deps.snapshots.taker.isOverdue)
       this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.status.isDiverged);
   }
@@ -233,7 +233,7 @@ export class StateHashCheck {
       this.#dissenters.delete(peer);
     } else if (matches === false && !this.#dissenters.has(peer)) {
       this.#dissenters.add(peer);
-      this.#doubtedAt = Math.max(this.#doubtedAt, report.slot);
+      this.#differedAt = Math.max(this.#differedAt, report.slot);
     }
     // The more recent confirmation wins. An outvoted peer can gain a majority when other members restart with its code.
     if (report.confirmed.slot <= this.#confirmed.slot) return;
@@ -267,9 +267,9 @@ export class StateHashCheck {
 
   #judge(): Standing {
     if (this.#wrongBy !== null) return "wrong";
-    if (this.#confirmed.slot >= this.#doubtedAt) return "sound";
-    if (this.#standing === "diverged" || this.#doubtedTicks >= PATIENCE_TICKS) return "diverged";
-    return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "doubted" : "diverged";
+    if (this.#confirmed.slot >= this.#differedAt) return "sound";
+    if (this.#standing === "diverged" || this.#divergedTicks >= PATIENCE_TICKS) return "diverged";
+    return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "maybeDiverged" : "diverged";
   }
 
   /**

@@ -6,11 +6,11 @@ import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./log-report.t
  * A member's verdict on its own state.
  *
  * - `sound`: no peer differs, or a majority has sided with this member since.
- * - `doubted`: a peer differs, and the other voters have yet to answer.
+ * - `maybeDiverged`: a peer differs, and the other voters have yet to answer.
  * - `diverged`: too few voters are left that could side with it, or they take too long.
  * - `wrong`: it contradicts a state that a majority has confirmed. Peers ignore its hashes.
  */
-export const STANDINGS = ["sound", "doubted", "diverged", "wrong"] as const;
+export const STANDINGS = ["sound", "maybeDiverged", "diverged", "wrong"] as const;
 export type Standing = (typeof STANDINGS)[number];
 
 /** The state hash of an application's state machine at the sender's last applied slot. */

@@ -102,7 +102,7 @@ function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader
   const deps = {
     self: id,
     fence,
-    disputed: member?.status.has("forked") ?? false,
+    forked: member?.status.has("forked") ?? false,
     bootstrapped: true,
     left: member?.status.has("removed") === true ? member.membersView() : null,
     force: true,

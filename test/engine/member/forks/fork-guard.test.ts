@@ -362,7 +362,7 @@ it("a voter counts for the alarm only once it has passed the slot of the fork", 
   expect(b.member.state.forks).toMatchObject([{ name: "1" }]);
 });
 
-it("a dispute does not fence at once, outlasts its link, and ends when the peer agrees", async () => {
+it("a fork does not fence at once, outlasts its link, and ends when the peer agrees", async () => {
   const { cluster, a, b, c } = await bootstrapped();
   c.kill();
   b.filter = () => null;

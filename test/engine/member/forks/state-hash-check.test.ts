@@ -213,7 +213,7 @@ it.for(["a rollback", "the third member"])("two that differ serve nothing and ta
   expect(seen()).toEqual(["null 101", "null 101"]);
 });
 
-it("a leader in doubt gives no result, and the alarm rises if the third member cannot decide", async () => {
+it("a leader that may have diverged gives no result, and the alarm rises if the third member cannot decide", async () => {
   const { cluster, a, b, c, add, deploy } = await running();
   await deploy(c, WRONG.result);
   for (const host of [a, c])

@@ -64,7 +64,7 @@ it.each<[string, string[], Moment]>([
   ["differs from that of the peers", [], { enter: (status) => status.setHashVerdict("diverged") }],
   ["may differ from that of the peers", [], { enter: (status) => status.setHashVerdict("maybeDiverged") }],
   ["is one side of a fork", ["repair"], { enter: (status) => status.enterFork() }],
-  ["comes from an unverified replay", ["repair"], { enter: (status) => status.setHashVerdict("hashUnchecked") }],
+  ["comes from an unchecked replay", ["repair"], { enter: (status) => status.setHashVerdict("hashUnchecked") }],
 ])("a state that %s is written on %j", async (_, expected, moment) => {
   for (const [name, occasion] of Object.entries(OCCASIONS)) {
     const member = memberWith(moment);
