@@ -1992,7 +1992,7 @@ spec:
                         description: The node on which the member runs, or last ran.
                         type: string
                       downSince:
-                        description: Since when the leader has missed the member. Absent while the member works.
+                        description: Since when the leader has missed the member. Absent while the member is live.
                         type: string
                 conditions:
                   description: Ready, Quorate, Reconciling or Stalled, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.

@@ -59,7 +59,7 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
     throw new EtcdError(Code.invalidArgument, "The request has an unknown action or type of alarm.");
   if (action === AlarmAction.get) {
     // The side of a fork that has no quorum serves no read, but must show its alarm.
-    if (member.health().works || forksOf(member).length === 0) await member.catchUpIfPossible();
+    if (member.health().live || forksOf(member).length === 0) await member.catchUpIfPossible();
     return listedAlarms(member).filter((each) => kind === undefined || each.kind === kind);
   }
   if (kind === undefined) return [];

@@ -31,7 +31,7 @@ async function status(_request: unknown, { member }: CallContext): Promise<objec
   const errors = [
     leaderId === null ? etcdError("no leader").message : null,
     ...listedAlarms(member).map(describeAlarm),
-    own.works ? null : own.reason,
+    own.live ? null : own.reason,
   ];
   // Never report 0, because etcdctl divides by the size.
   const dbSize = Math.max(1, usedBytes);

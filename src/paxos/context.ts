@@ -15,7 +15,7 @@ export interface Context {
   readonly thrifty: boolean;
   readonly outbox: Outbox;
   readonly log: ReplicaLog;
-  /** The members that do not work, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
+  /** The members that are not live, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
   readonly sick: Set<MemberId>;
   readonly behind: Set<MemberId>;
   /** The latest reports about the links, the disk and the state. Only `PaxosCore` sets them. */

@@ -394,9 +394,9 @@ export class PaxosCore {
     log.truncate(slot, { bytes: limits.retainedLogBytes, onDiskAbove: this.#keptAbove });
   }
 
-  #noteHealth(member: MemberId, health: { readonly works: boolean; readonly behind: boolean }): void {
+  #noteHealth(member: MemberId, health: { readonly live: boolean; readonly behind: boolean }): void {
     const { sick, behind } = this.#context;
-    if (health.works) sick.delete(member);
+    if (health.live) sick.delete(member);
     else sick.add(member);
     if (health.behind) behind.add(member);
     else behind.delete(member);
@@ -404,7 +404,7 @@ export class PaxosCore {
 
   #linkChanged(peer: MemberId, up: boolean): void {
     const { linksDown } = this.#context;
-    if (!up) this.#noteHealth(peer, { works: true, behind: false });
+    if (!up) this.#noteHealth(peer, { live: true, behind: false });
     // Each replaced member has a new id, so former peers would pile up.
     for (const old of linksDown) if (!this.peers.some(({ id }) => id === old)) linksDown.delete(old);
     if (up) linksDown.delete(peer);

@@ -77,7 +77,7 @@ export class Followers {
     return this.satisfies(member, (progress) => progress.heard && progress.linkUp && this.#isInContact(progress));
   }
 
-  /** Whether a member is in contact, works, and has caught up well enough to vote (rule 17, learner first). */
+  /** Whether a member is in contact, is live, and has caught up well enough to vote (rule 17, learner first). */
   isCaughtUp(member: MemberId): boolean {
     const { sick, behind, log } = this.#context;
     const progress = this.#peers.get(member);
@@ -100,8 +100,8 @@ export class Followers {
   }
 
   /**
-   * The voter that can take over fastest, among those that work, are in contact and linked, and are accepted by `fits`.
-   * It lags only if all of them do. A transfer then waits until it has caught up.
+   * The voter that can take over fastest, among those that are live, are in contact and linked, and are accepted by
+   * `fits`. It lags only if all of them do. A transfer then waits until it has caught up.
    */
   mostCaughtUp(fits: (voter: MemberId) => boolean = () => true): MemberId | null {
     let best: Progress | null = null;

@@ -48,7 +48,7 @@ export type Input =
    * The health of a member, which may be this one (rule 9a, health). Valid until the link to it closes. It decides
    * which membership changes are safe and who may take over, and never what counts as a quorum.
    */
-  | { readonly type: "health"; readonly member: MemberId; readonly works: boolean; readonly behind: boolean }
+  | { readonly type: "health"; readonly member: MemberId; readonly live: boolean; readonly behind: boolean }
   /**
    * The result of a `LogRead`: the values of consecutive slots, from the first one that was requested. There are none
    * if the disk has deleted that slot by now.
@@ -154,9 +154,9 @@ export type ChangeFailure =
   | "changePending"
   /** The members have changed since the change was planned. */
   | "stalePlan"
-  /** The learner has not caught up or does not work, or the leader has no contact with it. */
+  /** The learner has not caught up or is not live, or the leader has no contact with it. */
   | "learnerLags"
-  /** Too few voters of the new configuration are in contact and work to form a quorum. */
+  /** Too few voters of the new configuration are in contact and live to form a quorum. */
   | "noLiveQuorum"
   /** The change removes this leader, and no other voter was able to take over. */
   | "noSuccessor"

@@ -18,7 +18,7 @@ export interface PacemakerParts extends ProposerParts {
 }
 
 /**
- * Starts and ends campaigns and leaderships, so that one member that works leads for a long time (Paxos Made Simple,
+ * Starts and ends campaigns and leaderships, so that one live member leads for a long time (Paxos Made Simple,
  * section 2.4). A wrong decision here costs time, but never safety.
  */
 export class Pacemaker {

@@ -13,7 +13,7 @@ const member = (id: string, name: string) => ({
   behind: 0,
   heardMs: 1,
   caughtUp: true,
-  health: { works: true, ready: true, reason: "ok" },
+  health: { live: true, ready: true, reason: "ok" },
 });
 const VOTERS = [member("1".repeat(32), "n1"), member(ID, "n4")];
 const LEARNER = { ...member("5".repeat(32), "n5"), role: "learner" };

@@ -25,7 +25,7 @@ function connect(members: readonly Running[], clock = HASTY) {
 }
 
 function loseQuorum({ service }: Running): void {
-  service.ready = { works: true, ready: false, reason: "no leader is known" };
+  service.ready = { live: true, ready: false, reason: "no leader is known" };
   service.refuse = () => new SynodError("SYNOD_ERR_NO_LEADER");
 }
 

@@ -159,8 +159,8 @@ describe("a leader with a member that lacks old entries", () => {
     expect(start().input({ type: "linkDown", peer: memberIdOf(3) }).core.laggingThrough).toBeNull();
   });
 
-  it("wants no log for it while it does not work", () => {
-    const sick = { type: "health", member: memberIdOf(3), works: false, behind: true } as const;
+  it("wants no log for it while it is not live", () => {
+    const sick = { type: "health", member: memberIdOf(3), live: false, behind: true } as const;
     expect(start().input(sick).core.laggingThrough).toBeNull();
   });
 
@@ -210,7 +210,7 @@ describe("a leader with a member that lacks old entries", () => {
   });
 
   it("does not ask it to take over while it has much left to apply", () => {
-    const health = (behind: boolean) => ({ type: "health", member: memberIdOf(3), works: true, behind }) as const;
+    const health = (behind: boolean) => ({ type: "health", member: memberIdOf(3), live: true, behind }) as const;
     const core = start().answerHeartbeat([3], 4).input(health(true));
     expect(core.input({ type: "transferLeadership", target: memberIdOf(3) }).all("transferLeadership")).toEqual([]);
     expect(core.input(health(false)).all("transferLeadership", 3)).toHaveLength(1);

@@ -61,13 +61,13 @@ async function operatorView(all: readonly Running[]): Promise<{ actions: string[
 
 /** Everything that shows health, and what it must say about a member whose disk hangs. Add each new consumer here. */
 function consumers(leader: Running, sick: Running, all: readonly Running[]): Record<string, () => Promise<void>> {
-  const stalled = { works: false, ready: false, reason: REASON };
+  const stalled = { live: false, ready: false, reason: REASON };
   const says = async (url: string, status: number): Promise<void> =>
     expect(await call(url)).toMatchObject({ status, body: expect.stringContaining(status === 200 ? "" : REASON) });
   const prints = async (code: number, ...args: string[]): Promise<void> =>
     expect(await synod([...args, "--endpoint", leader.url])).toEqual({
       code,
-      output: expect.stringMatching(new RegExp(`${sick.name}.*does not work: ${REASON}`)),
+      output: expect.stringMatching(new RegExp(`${sick.name}.*not live: ${REASON}`)),
     });
   return {
     "/readyz": () => says(`${sick.url}/readyz`, 503),
@@ -88,14 +88,14 @@ function consumers(leader: Running, sick: Running, all: readonly Running[]): Rec
     "synod check": () => prints(1, "check", "--wait", "2"),
     metrics: async () => {
       const { body } = await call(`${sick.url}/metrics`);
-      for (const line of ["synod_works 0", "synod_ready 0", 'synod_health{reason="diskStalled"} 1'])
+      for (const line of ["synod_live 0", "synod_ready 0", 'synod_health{reason="diskStalled"} 1'])
         expect(body).toContain(`\n${line}\n`);
       expect(await metric(leader.url, "synod_reachable_voters")).toBe(2);
     },
     "the operator": async () =>
       expect(await operatorView(all)).toEqual({
         actions: expect.not.arrayContaining([expect.stringMatching(/deletePod|transferLeadership/)]),
-        conditions: expect.stringContaining(`${sick.name} does not work: ${REASON}`),
+        conditions: expect.stringContaining(`${sick.name} is not live: ${REASON}`),
       }),
   };
 }
@@ -112,7 +112,7 @@ describe.skipIf(unavailable !== null)(`a hung disk${unavailable === null ? "" : 
         await until("the leader knows of the hung disk", async () => {
           const listed = (await clientOf(leader.url).members()).members;
           const found = listed.map(({ name, health }) =>
-            name === sick.name ? health?.works === false : health?.ready,
+            name === sick.name ? health?.live === false : health?.ready,
           );
           return found.every(Boolean) ? null : JSON.stringify(listed);
         });

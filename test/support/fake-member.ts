@@ -174,7 +174,7 @@ export class FakeMember {
       cluster,
       role,
       fence,
-      health: { works: true, ready: true, reason: "ok" },
+      health: { live: true, ready: true, reason: "ok" },
       keys: keys?.fingerprints ?? [],
       security: this.#security(),
       leader: leader?.name ?? null,
@@ -207,7 +207,7 @@ export class FakeMember {
       behind: 0,
       heardMs: 0,
       caughtUp: true,
-      health: { works: true, ready: true, reason: "ok" },
+      health: { live: true, ready: true, reason: "ok" },
     }));
     return { configuration: 0, pending: this.leader === null ? null : false, members, removed: [] };
   }

@@ -113,7 +113,7 @@ const leadership = {
       description: "By reason. A leader that crashes, or whose pod is deleted, is usually missing here.",
     }),
     lines("Connected voters", [{ expr: `max by (pod) (synod_reachable_voters{${OF}})`, legend: "{{pod}}" }], {
-      description: "The working voters that each member reaches, including itself. A leader needs a quorum.",
+      description: "The live voters that each member reaches, including itself. A leader needs a quorum.",
     }),
   ],
 };

@@ -28,7 +28,7 @@ export const SAMPLE: MemberSample & StoreSample = {
   memberId: ballot.memberId,
   cluster: "c".repeat(32),
   role: "leader",
-  works: true,
+  live: true,
   ready: true,
   problem: null,
   fence: null,

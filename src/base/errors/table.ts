@@ -138,7 +138,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_FORBIDDEN: final(403, "No access rule allows this request. Nothing was changed."),
   SYNOD_ERR_UNREACHABLE: temporary(502, "The address does not respond. The request was not executed."),
-  SYNOD_ERR_UNHEALTHY: temporary(503, "A member does not work, or a voter is not ready."),
+  SYNOD_ERR_UNHEALTHY: temporary(503, "A member is not live, or a voter is not ready."),
   SYNOD_ERR_WRITE_LOST: final(500, "`synod check` did not find a write that the cluster had acknowledged."),
   SYNOD_ERR_INTERNAL: unknown(500, "An unexpected error occurred in synod. The member's log has the details."),
 

@@ -21,7 +21,7 @@ export function forkedLog(situation: Situation): Problem | null {
   if (names.length === 0) return null;
   return {
     reason: "LogForked",
-    stalls: [...situation.members.values()].some(({ name, health }) => names.includes(name) && !health.works),
+    stalls: [...situation.members.values()].some(({ name, health }) => names.includes(name) && !health.live),
     message:
       `The log has forked. The volumes of these members may hold the last copy of acknowledged writes: ${names.join(", ")}. ` +
       'The controller keeps them. "synod fork --help" says how to export their keys and clear this alarm.',

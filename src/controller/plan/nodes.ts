@@ -59,7 +59,7 @@ function silenceOf({ cluster, nowMs }: Observed, member: ConfiguredMember): numb
   return isLive(member) ? 0 : Math.min(member.heardMs ?? Infinity, nowMs - (parseRfc3339(since) ?? nowMs));
 }
 
-/** Whether a majority of the voters works and has the data without this pod, and no other volume is being deleted. */
+/** Whether a majority of the voters is live and has the data without this pod, and no other volume is being deleted. */
 export function canSpare(situation: Situation, ordinal: number): boolean {
   const { stable, name, observed } = situation;
   if (stable === null || observed.claims.some((claim) => claim.terminating && claim.ordinal !== ordinal)) return false;

@@ -14,7 +14,7 @@ export interface ObservedPod {
   readonly node: string | null;
   /** Whether the member's container is running. */
   readonly running: boolean;
-  /** The readiness probe succeeds: the member works, votes, and can serve a linearizable read. */
+  /** The readiness probe succeeds: the member is live, votes, and can serve a linearizable read. */
   readonly ready: boolean;
   readonly terminating: boolean;
   /** The StatefulSet revision that the pod was created from. */
@@ -104,7 +104,7 @@ export interface ConfiguredMember {
   readonly address: string;
   readonly role: "voter" | "learner";
   readonly leader: boolean;
-  /** The leader heard from the member recently, and the member works. Null when no leader responded. */
+  /** The leader heard from the member recently, and the member is live. Null when no leader responded. */
   readonly live: boolean | null;
   readonly caughtUp: boolean | null;
   /** Milliseconds since the leader heard from it. Null if this leader never has. */

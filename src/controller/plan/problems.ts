@@ -229,14 +229,14 @@ function throttledMembers({ members }: Situation): Problem | null {
 /** The controller does not restart these members: a restart would not bring a disk back. */
 function failingMembers({ members }: Situation): readonly Problem[] {
   return [...members.values()].flatMap(({ name, health, fence }) => {
-    if (fence === null ? health.works : fence.kind === "forked") return [];
+    if (fence === null ? health.live : fence.kind === "forked") return [];
     const next =
       fence?.kind === "disk"
         ? "If it does not restart by itself, check its volume and delete its pod."
         : "The controller replaces it once the other members have a live majority.";
     const message =
       fence === null
-        ? `${name} does not work: ${health.reason}. It returns once the cause is gone. Check its log, volume and node.`
+        ? `${name} is not live: ${health.reason}. It returns once the cause is gone. Check its log, volume and node.`
         : `${name} has stopped voting (${fence.kind}): ${asSentence(fence.reason)} ${next}`;
     return { reason: "MemberFailing", message };
   });
@@ -303,7 +303,9 @@ function failingPods(situation: Situation): readonly Problem[] {
   }));
 }
 
-/** Whether the pod's image name is invalid, or its member keeps crashing for a reason that the controller cannot cure. */
+/**
+ * Whether the pod's image name is invalid, or its member keeps crashing for a reason that the controller cannot cure.
+ */
 function cannotRun(pod: ObservedPod): boolean {
   const keepsCrashing = pod.waiting === "CrashLoopBackOff" && pod.restarts >= STALLING_RESTARTS;
   return pod.waiting === "InvalidImageName" || (keepsCrashing && !needsRemount(pod));

@@ -77,7 +77,7 @@ function describeConfiguration(reported: Members, serving: readonly Answer[]): O
     role: member.role,
     leader: leader === null ? member.leader : member.id === leader.memberId,
     // The leader judges membership changes by the same rule.
-    live: fromLeader ? member.health?.works === true : null,
+    live: fromLeader ? member.health?.live === true : null,
     caughtUp: member.caughtUp,
     heardMs: member.heardMs,
   }));

@@ -26,7 +26,7 @@ export const member = object("", {
   ),
   caughtUp: required(boolean("Whether the member is up to date with the leader, except for the latest changes.")),
   node: string("The node on which the member runs, or last ran."),
-  downSince: string("Since when the leader has missed the member. Absent while the member works."),
+  downSince: string("Since when the leader has missed the member. Absent while the member is live."),
 });
 
 export const condition = object("", {

@@ -50,10 +50,10 @@ function objection({ self, hasKey, members, silentMs }: Situation, namesakes: re
     if (silentMs(id) < SILENT_MS) return `The old ${name} has not been silent for ${SILENT_MS / 1_000} s yet.`;
   }
   const voters = members.filter(({ role }) => role === "voter");
-  const working = voters.filter(({ health }) => health?.works === true);
-  return includesQuorum(working, voters)
+  const live = voters.filter(({ health }) => health?.live === true);
+  return includesQuorum(live, voters)
     ? null
-    : `Only ${working.length} of ${voters.length} voters work, which is no majority.`;
+    : `Only ${live.length} of ${voters.length} voters are live, which is no majority.`;
 }
 
 function wait(reason: string): Step {

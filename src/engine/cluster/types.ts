@@ -43,10 +43,10 @@ export interface NamedBallot {
 /** The health of a member. */
 export interface Health {
   /** The member's disk responds, and it keeps applying chosen entries. */
-  readonly works: boolean;
-  /** It works, votes, and can serve a linearizable read now. */
+  readonly live: boolean;
+  /** It is live, votes, and can serve a linearizable read now. */
   readonly ready: boolean;
-  /** Why it does not work, or else why it is not ready. "ok" if it is ready. */
+  /** Why it is not live, or else why it is not ready. "ok" if it is ready. */
   readonly reason: string;
 }
 

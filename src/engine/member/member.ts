@@ -412,14 +412,14 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#components.health.problem();
   }
 
-  /** Whether this member works, and whether it is ready (rule 9a, health). */
+  /** Whether this member is live, and whether it is ready (rule 9a, health). */
   health(): Health {
     return healthOf(this.problem);
   }
 
   /** Whether `member` works, as far as this member knows. A peer that has not reported counts as working. */
-  works(member: MemberId): boolean {
-    return member === this.self ? this.health().works : this.#components.health.peerWorks(member);
+  isLive(member: MemberId): boolean {
+    return member === this.self ? this.health().live : this.#components.health.isPeerLive(member);
   }
 
   membersView(): MembersView {

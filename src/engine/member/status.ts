@@ -10,7 +10,7 @@ interface Consequences {
   readonly mayLead: boolean;
   /** The member serves clients only if this is null. Otherwise it is the error for their reads, writes and watches. */
   readonly refusal: ErrorCode | null;
-  /** Whether the cluster can count on the member, even if it serves no clients now. It is `Health.works`. */
+  /** Whether the cluster can count on the member, even if it serves no clients now. It is `Health.live`. */
   readonly live: boolean;
   /** The member is ready only if this is null, and `MemberHealth` finds no problem in the cluster either. */
   readonly problem: Problem | null;
@@ -167,7 +167,7 @@ const REASONS = {
   noContact: "no contact with the leader",
   noQuorum: "no contact with a quorum",
   unheard: "its messages do not reach the leader",
-  cannotCommit: "the leader cannot commit, because too few voters work",
+  cannotCommit: "the leader cannot commit, because too few voters are live",
   behind: "it has not caught up with the leader",
   newLeader: "the new leader is not ready to serve yet",
   diverged: "its state differs from another member's, and no majority confirms it",
@@ -179,11 +179,11 @@ export type Problem = keyof typeof REASONS;
 export const PROBLEMS: readonly (Problem | null)[] = [null, ...(Object.keys(REASONS) as Problem[])];
 
 /** Whether a member with this problem is live. */
-export function works(problem: Problem | null): boolean {
+export function isLive(problem: Problem | null): boolean {
   return Object.values(CONDITIONS).every((row) => row.live || row.problem !== problem);
 }
 
 /** The health of a member whose gravest problem is `problem`. */
 export function healthOf(problem: Problem | null): Health {
-  return { works: works(problem), ready: problem === null, reason: problem === null ? "ok" : REASONS[problem] };
+  return { live: isLive(problem), ready: problem === null, reason: problem === null ? "ok" : REASONS[problem] };
 }

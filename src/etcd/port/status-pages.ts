@@ -37,8 +37,8 @@ function findProblem(member: EtcdMember, query: URLSearchParams): string {
   if (alarm !== undefined) return `ALARM ${alarm.kind}`;
   // Liveness probes ask in this way, for example those of kubeadm.
   if (query.get("serializable") === "true") return "";
-  const { works, ready, reason } = member.health();
-  if (works && !member.hasLeader) return "RAFT NO LEADER";
+  const { live, ready, reason } = member.health();
+  if (live && !member.hasLeader) return "RAFT NO LEADER";
   return ready ? "" : `RANGE ERROR:${reason}`;
 }
 

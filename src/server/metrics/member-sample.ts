@@ -7,7 +7,7 @@ import type { Fence } from "../../engine/storage/directory/fence-file.ts";
 import type { MemberDirectory } from "../../engine/storage/interface.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { type Problem, works } from "../../engine/member/status.ts";
+import { type Problem, isLive } from "../../engine/member/status.ts";
 
 /** `member` is null before the bootstrap, and when the directory is fenced. */
 export interface SampleSources {
@@ -35,7 +35,7 @@ export function sampleMember(sources: SampleSources): MemberSample {
     memberName: storage.identity.name,
     memberId: storage.identity.id,
     cluster: storage.bootstrap?.cluster ?? "",
-    works: works(sources.problem),
+    live: isLive(sources.problem),
     ready: sources.problem === null,
     problem: sources.problem,
     cpuThrottled: sources.cpuThrottled,
@@ -86,7 +86,7 @@ function sampleCore(member: Member | null, fence: Fence | null) {
 function reachableVoters({ storage, member, links, configuration, fence }: SampleSources): number {
   const linked = new Set<string>(links.filter((link) => link.state === "up").map((link) => link.peer));
   if (member !== null && fence === null) linked.add(storage.identity.id);
-  return configuration.voters.filter((voter) => linked.has(voter.id) && member?.works(voter.id) === true).length;
+  return configuration.voters.filter((voter) => linked.has(voter.id) && member?.isLive(voter.id) === true).length;
 }
 
 /**

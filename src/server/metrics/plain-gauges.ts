@@ -1,6 +1,6 @@
 /** The name and the help text of each gauge without labels, by its field in `MemberSample`. */
 export const PLAIN_GAUGES = {
-  works: ["synod_works", "1 while the member's disk and its applying make progress."],
+  live: ["synod_live", "1 while the member's disk and its applying make progress."],
   ready: ["synod_ready", "1 while GET /readyz returns 200, which means that the member can serve requests."],
   forked: [
     "synod_forked",
@@ -40,7 +40,7 @@ export const PLAIN_GAUGES = {
   quorum: ["synod_configuration_quorum", "The number of voters that form a quorum, or 0 before the bootstrap."],
   reachableVoters: [
     "synod_reachable_voters",
-    "The number of working voters the member is connected to, including itself.",
+    "The number of live voters the member is connected to, including itself.",
   ],
   stateVersion: [
     "synod_state_version",

@@ -276,11 +276,13 @@ class Simulation {
     if (hasDeadlines()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
   }
 
-  /** A member may have kept something from the faults that shows only when it leads, such as a batch without outcome. */
+  /**
+   * A member may have kept something from the faults that shows only when it leads, such as a batch without outcome.
+   */
   async #expectEachVoterEndsLease(): Promise<void> {
     for (const voter of this.#cluster.computersOf(this.#checker.configuration.voters)) {
       const { member, number } = voter;
-      if (member === null || !member.health().works) continue;
+      if (member === null || !member.health().live) continue;
       this.#log(`${number} is asked to lead, and to end a lease`);
       await this.#retry(voter, `member ${number} did not become the leader`, () => {
         if (!member.leads) member.requestMembers({ type: "transfer", target: member.self }, () => {});
@@ -299,7 +301,9 @@ class Simulation {
     }
   }
 
-  /** Runs `attempt` in the computer's process until it returns true. Throws `NoProgress` after the time of a recovery. */
+  /**
+   * Runs `attempt` in the computer's process until it returns true. Throws `NoProgress` after the time of a recovery.
+   */
   async #retry(computer: Computer, failure: string, attempt: () => boolean): Promise<void> {
     const { recoveryMs } = this.#bounds;
     const untilMs = this.#world.nowMs + recoveryMs;

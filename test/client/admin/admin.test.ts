@@ -26,7 +26,7 @@ const member = (fields: Partial<MemberEntry>): MemberEntry => ({
   behind: 9,
   heardMs: 1,
   caughtUp: true,
-  health: { works: true, ready: true, reason: "ok" },
+  health: { live: true, ready: true, reason: "ok" },
   ...fields,
 });
 const listing = (...members: readonly MemberEntry[]): Answer => ({

@@ -109,7 +109,7 @@ export function member(ordinal: number, changes: Partial<ObservedMember> = {}): 
     cluster: CLUSTER,
     role: ordinal === 0 ? "leader" : "follower",
     fence: null,
-    health: { works: true, ready: true, reason: "ok" },
+    health: { live: true, ready: true, reason: "ok" },
     keys: ["k1"],
     chosen: 0,
     cpuThrottled: 0,

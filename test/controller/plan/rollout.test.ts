@@ -180,8 +180,8 @@ describe("a rolling update", () => {
   });
 });
 
-it("a member that does not work stops a rolling update, and the conditions say why", () => {
-  const health = { works: false, ready: false, reason: "its disk does not respond" };
+it("a member that is not live stops a rolling update, and the conditions say why", () => {
+  const health = { live: false, ready: false, reason: "its disk does not respond" };
   const observed = rolling([old(0), old(1), pod(2, { ready: false })], {
     members: [member(0), member(1), member(2, { health })],
     configuration: configuration([voter(0), voter(1), voter(2, { live: false, caughtUp: false })]),

@@ -448,7 +448,7 @@ export class World {
       cluster,
       role,
       fence,
-      health: { works: fence === null, ready: fence === null, reason: fence?.reason ?? "ok" },
+      health: { live: fence === null, ready: fence === null, reason: fence?.reason ?? "ok" },
       keys: pod.keys,
       security: SECURITY,
       chosen: 0,

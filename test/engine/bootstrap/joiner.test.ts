@@ -12,8 +12,8 @@ import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts"
 // The simulator rarely or never reaches these cases.
 
 const PEERS = [1, 2, 3].map(memberInfo);
-const WORKS = { works: true, ready: true, reason: "ok" };
-const VOTER = { role: "voter", leader: false, behind: 0, heardMs: 0, caughtUp: true, health: WORKS } as const;
+const LIVE = { live: true, ready: true, reason: "ok" };
+const VOTER = { role: "voter", leader: false, behind: 0, heardMs: 0, caughtUp: true, health: LIVE } as const;
 const OLD_SELF = { ...VOTER, ...memberInfo(1), id: memberIdOf(9), heardMs: 60_000, health: null };
 const IN_CLUSTER = { 2: { cluster: "x" }, 3: { cluster: "x" } };
 const BOOTSTRAP = {
@@ -114,8 +114,8 @@ it("a member that has asked to be added bootstraps nothing, because the record m
 });
 
 it("a member asks for no change while the others have no working majority", async () => {
-  const events = await play([IN_CLUSTER], { third: { health: { ...WORKS, works: false } } });
-  expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
+  const events = await play([IN_CLUSTER], { third: { health: { ...LIVE, live: false } } });
+  expect(events).toEqual(["Only 1 of 3 voters are live, which is no majority."]);
 });
 
 it.each([

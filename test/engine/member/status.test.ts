@@ -23,7 +23,7 @@ function statusWith(...conditions: Condition[]): MemberStatus {
 
 /** The member's abilities, in words. */
 function abilities({ votes, mayLead, refusal, problem }: MemberStatus): string[] {
-  const { works: live, ready } = healthOf(problem);
+  const { live, ready } = healthOf(problem);
   const all = { votes, leads: mayLead, serves: refusal === null, live, ready };
   return Object.entries(all).flatMap(([name, holds]) => (holds ? name : []));
 }

@@ -20,7 +20,7 @@ function view(over: Partial<Members> = {}, ids: readonly number[] = [1, 2]): Mem
         behind: 0,
         heardMs: 0,
         caughtUp: true,
-        health: { works: true, ready: true, reason: "ok" },
+        health: { live: true, ready: true, reason: "ok" },
       }) as const,
   );
   return { configuration: 7, pending: false, members, removed: [SELF], ...over };

@@ -26,7 +26,7 @@ const status: Status = {
   leaderChanges: 1,
   applied: 119,
   revision: 42,
-  health: { works: true, ready: true, reason: "ok" },
+  health: { live: true, ready: true, reason: "ok" },
   configuration: { voters: [], learners: [] },
   fence: null,
   keys: [],

@@ -63,7 +63,7 @@ class FakeMembership implements Membership {
       behind: 0,
       heardMs: 0,
       caughtUp: true,
-      health: { works: true, ready: true, reason: "ok" },
+      health: { live: true, ready: true, reason: "ok" },
     } as const;
     return { configuration: 7, pending: false, members: [entry], removed: [] };
   }
@@ -87,7 +87,7 @@ export class FakeService implements Service {
   refuse: (request: number) => SynodError | null = () => null;
   /** Returns an error for the request with this number to execute it but lose its result. */
   mislay: (request: number) => SynodError | null = () => null;
-  ready: Health = { works: true, ready: true, reason: "ok" };
+  ready: Health = { live: true, ready: true, reason: "ok" };
   cluster: string | null = null;
   thrown: Error | null = null;
   /** Two services with the same state are two members of a cluster that never lag. */

@@ -111,13 +111,13 @@ describe("probes and metrics", () => {
     const { url, service } = await startApi();
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
     expect((await fetch(`${url}/readyz`)).status).toBe(200);
-    service.ready = { works: true, ready: false, reason: "no leader is known" };
+    service.ready = { live: true, ready: false, reason: "no leader is known" };
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
     expect(await json(fetch(`${url}/readyz`))).toEqual({
       status: 503,
-      body: { works: true, ready: false, reason: "no leader is known" },
+      body: { live: true, ready: false, reason: "no leader is known" },
     });
-    service.ready = { works: false, ready: false, reason: "its disk does not respond" };
+    service.ready = { live: false, ready: false, reason: "its disk does not respond" };
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
   });
 

@@ -46,7 +46,7 @@ function leader(
   return {
     self: SELF,
     leads: true,
-    works: () => true,
+    isLive: () => true,
     diskFull: false,
     forks: [],
     appliedSlot: 90 as Slot,

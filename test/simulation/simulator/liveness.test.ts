@@ -9,13 +9,13 @@ const computer = (number: number): StoreComputer => ({ number, damaged: false })
 describe("the voters that must serve", () => {
   it.each([
     ["all of a whole cluster", [], [], [1, 2, 3]],
-    ["not one that does not work", [3], [], [1, 2]],
+    ["not one that is not live", [3], [], [1, 2]],
     ["nobody without a quorum", [3], ["12"], []],
     ["only the one that reaches every possible leader", [], ["13"], [2]],
   ])("are %s", (_, broken: number[], cut: string[], expected) => {
     const serving = mustServe({
       voters: [1, 2, 3].map(computer),
-      works: ({ number }) => !broken.includes(number),
+      isLive: ({ number }) => !broken.includes(number),
       connects: (a, b) => !cut.includes([a.number, b.number].sort().join("")),
     });
     expect(serving.map(({ number }) => number)).toEqual(expected);

@@ -156,7 +156,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
   const needed = majorityOf(
     voters?.length ?? cluster.status?.members?.filter(({ role }) => role === "voter").length ?? 1,
   );
-  const present = sound.filter(({ id, health }) => health.works && voters?.some((voter) => voter.id === id)).length;
+  const present = sound.filter(({ id, health }) => health.live && voters?.some((voter) => voter.id === id)).length;
   const anyway = "To recover anyway, set spec.replicas to 0 first.";
   if (present >= needed)
     throw badRequest(`A majority of the voters runs, and can elect a leader. Check their network. ${anyway}`);

@@ -6,7 +6,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { Lag } from "./lag.ts";
 import type { HealthReport } from "../peers/health-report.ts";
-import { type MemberStatus, type Problem, works } from "../status.ts";
+import { type MemberStatus, type Problem, isLive } from "../status.ts";
 import type { Context } from "../context.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "awake" | "status">;
@@ -30,7 +30,7 @@ interface Peer {
 }
 
 /**
- * Decides whether this member works and whether it is ready (rule 9a, health), and exchanges the verdict with its
+ * Decides whether this member is live and whether it is ready (rule 9a, health), and exchanges the verdict with its
  * peers. Every probe, status and metric shows this verdict. No quorum depends on it.
  */
 export class MemberHealth {
@@ -72,7 +72,7 @@ export class MemberHealth {
   #leaderCommits({ configuration, role, leader, chosenWaitMs }: CoreStatus): boolean {
     if (chosenWaitMs >= this.#patienceMs) return false;
     if (role !== "leader") return leader === null || this.#reportOf(leader)?.problem !== "cannotCommit";
-    return isQuorum(configuration, (voter) => this.#context.core.inContactWith(voter) && this.peerWorks(voter));
+    return isQuorum(configuration, (voter) => this.#context.core.inContactWith(voter) && this.isPeerLive(voter));
   }
 
   get #isBehind(): boolean {
@@ -97,9 +97,9 @@ export class MemberHealth {
     return this.#peers.get(peer)?.report ?? null;
   }
 
-  /** False only if the peer has reported that it does not work. */
-  peerWorks(peer: MemberId): boolean {
-    return works(this.#reportOf(peer)?.problem ?? null);
+  /** False only if the peer has reported that it is not live. */
+  isPeerLive(peer: MemberId): boolean {
+    return isLive(this.#reportOf(peer)?.problem ?? null);
   }
 
   /** Whether the other voters that report to be ready are a quorum. They then hold every chosen value. */
@@ -123,7 +123,7 @@ export class MemberHealth {
   linkUp(peer: MemberId): void {
     this.#peers.set(peer, { report: null, missedReports: 0 });
     // Assume that the peer is behind until its first report arrives.
-    this.#context.core.step({ type: "health", member: peer, works: true, behind: true });
+    this.#context.core.step({ type: "health", member: peer, live: true, behind: true });
     this.#report("ifChanged");
     if (this.#told !== null) this.#context.peers.send(peer, { type: "health", ...this.#told, hears: true });
   }
@@ -135,7 +135,7 @@ export class MemberHealth {
   peerReported(peer: MemberId, report: HealthReport): void {
     if (!this.#peers.has(peer)) return;
     this.#peers.set(peer, { report, missedReports: 0 });
-    this.#context.core.step({ type: "health", member: peer, works: works(report.problem), behind: report.behind });
+    this.#context.core.step({ type: "health", member: peer, live: isLive(report.problem), behind: report.behind });
   }
 
   leaderChanged(): void {
@@ -180,7 +180,7 @@ export class MemberHealth {
     const isKnown = this.#told?.problem === problem || (this.#told?.problem === null && problem === "newLeader");
     if (when === "ifChanged" && isKnown && this.#told?.behind === behind) return;
     this.#told = { problem, behind };
-    this.#context.core.step({ type: "health", member: this.#context.self, works: works(problem), behind });
+    this.#context.core.step({ type: "health", member: this.#context.self, live: isLive(problem), behind });
     for (const [peer, { missedReports }] of this.#peers)
       this.#context.peers.send(peer, { type: "health", problem, behind, hears: missedReports <= MISSED_REPORTS });
   }

@@ -148,7 +148,7 @@ export class MemberRequests {
     if (!isVoter(core.configuration, target))
       return new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", "Only a voter can lead. GET /v1/members lists the voters.");
     if (target === self) return null;
-    if (!core.inContactWith(target) || !this.#health.peerWorks(target))
+    if (!core.inContactWith(target) || !this.#health.isPeerLive(target))
       return new SynodError("SYNOD_ERR_NO_SUCCESSOR", CANNOT_LEAD);
     this.#context.step({ type: "transferLeadership", target, stopping: false });
     return null;
@@ -199,7 +199,7 @@ export class MemberRequests {
 }
 
 const CANNOT_LEAD =
-  "That member does not respond or does not work, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.";
+  "That member does not respond or is not live, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.";
 const TIMED_OUT =
   "The change was not completed in time, but may still take effect. Retry: the same change is never made twice.";
 /** The message of a removed member. The unanswered change may be the very one that removed it. */

@@ -34,7 +34,7 @@ const MEMBER = { name: text, id: readMemberId, address: text };
 const IDENTITY = { name: text, id: readMemberId, machine: text, cluster: orNull(text), newestStateVersion: integer };
 
 export const identity = shape<MemberIdentity>(IDENTITY);
-export const health = titled("Health", shape<Health>({ works: boolean, ready: boolean, reason: text }));
+export const health = titled("Health", shape<Health>({ live: boolean, ready: boolean, reason: text }));
 export const liveness = shape({ live: boolean, reason: text });
 export const reset = shape({ name: text, reset: readMemberId });
 const forks = listOf(shape({ id: readMemberId, name: text }));

@@ -41,7 +41,7 @@ export class Observer {
     const { voters, faults, network } = this.#parts;
     return mustServe({
       voters,
-      works: (computer) => computer.running && faults.hungMs(computer) === null,
+      isLive: (computer) => computer.running && faults.hungMs(computer) === null,
       connects: (a, b) => network.connects(a.number, b.number),
     });
   }

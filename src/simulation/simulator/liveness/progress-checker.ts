@@ -6,7 +6,7 @@ import type { StoreComputer } from "../store-program.ts";
 export interface Truth {
   readonly voters: readonly StoreComputer[];
   /** Whether a process runs on the computer, and its disk answers. */
-  works(computer: StoreComputer): boolean;
+  isLive(computer: StoreComputer): boolean;
   /** Whether messages pass in both directions. */
   connects(a: StoreComputer, b: StoreComputer): boolean;
 }
@@ -15,10 +15,10 @@ export interface Truth {
  * The voters that must serve, whoever leads. A voter that reaches a quorum but not its leader need not serve: members
  * do not relay for each other. Nobody counts on a damaged computer, but one may lead.
  */
-export function mustServe({ voters, works, connects }: Truth): StoreComputer[] {
+export function mustServe({ voters, isLive, connects }: Truth): StoreComputer[] {
   const reachesQuorum = (computer: StoreComputer, among: readonly StoreComputer[]): boolean =>
     among.filter((other) => connects(computer, other)).length > voters.length / 2;
-  const working = voters.filter(works);
+  const working = voters.filter(isLive);
   const sound = working.filter(({ damaged }) => !damaged);
   if (!sound.some((computer) => reachesQuorum(computer, sound))) return [];
   const mayLead = working.filter((computer) => reachesQuorum(computer, working));
@@ -52,7 +52,7 @@ export class ProgressChecker {
       if (outcome === null && nowMs - begunMs <= this.#requestMs) continue;
       const end = outcome === null ? `got no answer within ${this.#requestMs} ms` : `failed with ${outcome}`;
       throw new NoProgress(
-        `a ${kind} at member ${computer.number} ${end}, although a quorum works (it began at ${begunMs.toFixed(0)})`,
+        `a ${kind} at member ${computer.number} ${end}, although a quorum isLive (it began at ${begunMs.toFixed(0)})`,
       );
     }
   }

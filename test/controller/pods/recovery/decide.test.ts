@@ -21,7 +21,7 @@ import { NEW_CLUSTER, resource, withRecovery } from "../../plan/resource.ts";
 
 const ALL = [0, 1, 2];
 const RECOVER: Request = { verb: "recover" };
-const READY = { health: { works: true, ready: true } };
+const READY = { health: { live: true, ready: true } };
 const EMPTY = { id: "new", cluster: null };
 const COPIED = { fence: { kind: "copied" } };
 const DEAD = { nodes: nodes("abc", { 1: { ready: false }, 2: null }) };
@@ -35,7 +35,7 @@ function surveyOf(answers: readonly object[], changes: Partial<Survey> = {}): Su
     cluster: CLUSTER,
     fence: null,
     chosen: 5,
-    health: { works: true, ready: false },
+    health: { live: true, ready: false },
     configuration: { voters: ALL.map((each) => voter(each)) },
   };
   return {

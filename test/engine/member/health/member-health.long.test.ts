@@ -8,9 +8,9 @@ import { LEADER, LoneMember } from "../lone-member.ts";
 import { healthOf, memberOf, HealthCluster } from "./health-cluster.ts";
 import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 
-const READY = { works: true, ready: true, reason: "ok" };
-const STALLED = { works: false, ready: false, reason: "its disk does not respond" };
-const unready = (reason: RegExp): object => ({ works: true, ready: false, reason: expect.stringMatching(reason) });
+const READY = { live: true, ready: true, reason: "ok" };
+const STALLED = { live: false, ready: false, reason: "its disk does not respond" };
+const unready = (reason: RegExp): object => ({ live: true, ready: false, reason: expect.stringMatching(reason) });
 const idOf = (computer: StoreComputer) => memberIdOf(computer.number);
 
 /** An idle cluster in which the disk of one member has hung for ten seconds. */
@@ -28,12 +28,12 @@ describe("a follower whose sync never returns", () => {
   it("is found within 10 s in an idle cluster, and returns with its disk", async () => {
     const { cluster, leader, healthy, sick } = await withHungDisk(3);
     expect([leader, healthy, sick].map(healthOf)).toEqual([READY, READY, STALLED]);
-    expect([leader, healthy].map((computer) => memberOf(computer).works(idOf(sick)))).toEqual([false, false]);
+    expect([leader, healthy].map((computer) => memberOf(computer).isLive(idOf(sick)))).toEqual([false, false]);
     expect(await cluster.put(leader)).toBe("ok");
     cluster.syncMs.clear();
     await cluster.pass(3_000);
     expect(healthOf(sick)).toEqual(READY);
-    expect(memberOf(leader).works(idOf(sick))).toBe(true);
+    expect(memberOf(leader).isLive(idOf(sick))).toBe(true);
     expect(memberOf(sick).state.revision).toBe(memberOf(leader).state.revision);
     healthy.kill();
     expect(await cluster.put(sick)).toBe("ok");
@@ -80,7 +80,7 @@ it("a member stores no more entries while too many bytes wait for its disk", asy
 });
 
 describe("a membership change", () => {
-  it("cannot remove the healthy follower while the other does not work, but can remove the sick one", async () => {
+  it("cannot remove the healthy follower while the other is not live, but can remove the sick one", async () => {
     const { cluster, leader, healthy, sick } = await withHungDisk(3);
     for (const voter of [healthy, leader])
       expect(await cluster.change(leader, { type: "remove", memberId: idOf(voter) })).toBe("SYNOD_ERR_NO_LIVE_QUORUM");
@@ -88,7 +88,7 @@ describe("a membership change", () => {
     expect(await cluster.put(leader)).toBe("ok");
   });
 
-  it("cannot promote a learner that does not work", async () => {
+  it("cannot promote a learner that is not live", async () => {
     const { cluster, leader, sick } = await withHungDisk(4, 1);
     const promote = { type: "promote", memberId: idOf(sick), replaces: null } as const;
     expect(await cluster.change(leader, promote)).toBe("SYNOD_ERR_LEARNER_LAGS");
@@ -176,7 +176,7 @@ describe("slow is not down: all members stay ready", () => {
     await cluster.elect();
     for (const computer of cluster.computers) cluster.syncMs.set(computer, 1_000);
     cluster.latencyMs = 150;
-    await cluster.pass(30_000, () => cluster.computers.some((computer) => !healthOf(computer).works));
+    await cluster.pass(30_000, () => cluster.computers.some((computer) => !healthOf(computer).live));
     await expectReadyThroughout(cluster);
   });
 

@@ -68,7 +68,7 @@ class World {
         if (input.type === "transferLeadership") this.transfers.push(input.target);
       },
     })),
-    fake(() => ({ problems: () => new Map(), peerWorks: () => true })),
+    fake(() => ({ problems: () => new Map(), isPeerLive: () => true })),
   );
 
   /** Submits a request and returns its answers. */
