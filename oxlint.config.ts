@@ -29,8 +29,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
 
 /** The layers of `src/engine/member`, the lowest first. Each directory or file may import only those before it. */
 const MEMBER_LAYERS = `status.ts request-timeouts.ts memory-plan.ts time apply peers member-parts.ts context.ts
-  reads snapshots health quota writes disk forks membership
-  leader-timers.ts components.ts sweeper.ts ticker.ts member.ts boot.ts shutdown.ts`.split(/\s+/);
+  reads snapshots health quota writes disk forks admin
+  leader-timers.ts components.ts sweeper.ts ticker.ts member.ts boot.ts graceful-shutdown.ts`.split(/\s+/);
 const MEMBER = "engine/member";
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
@@ -116,7 +116,7 @@ const UNDOCUMENTED_PROPERTIES = [
 ].map((use) => ({ ...use, message: UNDOCUMENTED }));
 
 const UNFIT_IN_NODE = [
-  { name: "fetch", message: "It can go through a proxy. Use security/credentials/fetch-with.ts." },
+  { name: "fetch", message: "It can go through a proxy. Use security/credentials/authenticated-fetch.ts." },
   // Their types come with those of `using`.
   ...["DisposableStack", "AsyncDisposableStack", "SuppressedError"].map((name) => ({
     name,

@@ -1,6 +1,6 @@
 import { OWN_PROGRAM } from "../../src/local/own-program.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
-import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../src/security/credentials/authenticated-fetch.ts";
 import { heapFlags, NODE_FLAGS } from "../../src/server/process/size-heap.ts";
 import type { Status } from "../../src/api/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";

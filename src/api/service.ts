@@ -18,7 +18,7 @@ import type { Job } from "../net/scheduler/job.ts";
 import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
-import type { Membership } from "../engine/cluster/membership.ts";
+import type { Membership } from "../engine/cluster/membership-interface.ts";
 import type { Archiving } from "./archiving.ts";
 
 export type {

@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import type { KubernetesFlags } from "../controller/pods/connect-to-pods.ts";
-import type { Request } from "../controller/pods/recovery/decide.ts";
+import type { Request } from "../controller/pods/recovery/plan-recovery.ts";
 import { kubeconfigOptions } from "./kubernetes-option.ts";
 import { narrator } from "./progress.ts";
 import { agrees, confirm } from "./question.ts";

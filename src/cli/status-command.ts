@@ -10,7 +10,7 @@ import { fetchStatus, MemberClient } from "../engine/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { explainOldCopies } from "../engine/cluster/old-copies.ts";
+import { explainOldCopies } from "../engine/cluster/copied-directory-advice.ts";
 import { formatPeers } from "../engine/bootstrap/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";

@@ -1,7 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { COMMANDS } from "../store/command-table.ts";
 import { type Command, decodeCommand, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
-import { hasPut } from "../store/growth.ts";
+import { hasPut } from "../store/commands-that-grow.ts";
 import type { Result } from "../store/results.ts";
 import { countOperations } from "../store/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";

@@ -1,5 +1,5 @@
 import { LIMITS } from "../base/limits.ts";
-import { MAX_SESSION_WINDOW } from "../engine/state/session-limits.ts";
+import { MAX_SESSION_WINDOW } from "../engine/state/deduplication/session-limits.ts";
 import type { RetryToken } from "../store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 
@@ -23,7 +23,9 @@ export class Session {
   #allSteps = 0;
   /** All writes up to this one are finished. */
   #acknowledged = 0;
-  /** The finished writes, and their steps, that no token has acknowledged yet. The cluster still keeps their results. */
+  /**
+   * The finished writes, and their steps, that no token has acknowledged yet. The cluster still keeps their results.
+   */
   readonly #unreported = { writes: 0, steps: 0 };
 
   /** `window` is how many writes may be under way at once. */

@@ -22,7 +22,7 @@ import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher } from "./reconcile/leader-publisher.ts";
 import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
-import { isTransient } from "./reconcile/carry-out.ts";
+import { isTransient } from "./reconcile/execute-plan.ts";
 import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import { Informers } from "./informers.ts";
@@ -202,7 +202,9 @@ export class Controller {
     void this.#queue.stop();
   }
 
-  /** A stop ends each pass at its next read. On a slow API server, a whole pass would outlast the pod's grace period. */
+  /**
+   * A stop ends each pass at its next read. On a slow API server, a whole pass would outlast the pod's grace period.
+   */
   #beforeRequest({ verb, kind }: SentRequest): void {
     if (this.#stopping && kind !== "Lease" && (verb === "get" || verb === "list")) this.#assertHeld();
     this.#metrics.requested(verb, kind);

@@ -2,7 +2,7 @@ import { atLimit } from "../base/limit-reached.ts";
 import type { Alarm } from "../store/alarms.ts";
 import { COMMANDS } from "../store/command-table.ts";
 import { encodeCommand } from "../store/commands.ts";
-import { growsState } from "../store/growth.ts";
+import { growsState } from "../store/commands-that-grow.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdHost, EtcdMember } from "./etcd-member.ts";
 

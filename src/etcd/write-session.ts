@@ -1,7 +1,7 @@
 import type { Service, WriteOutcome } from "../api/service.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
-import { MAX_SESSION_WINDOW } from "../engine/state/session-limits.ts";
+import { MAX_SESSION_WINDOW } from "../engine/state/deduplication/session-limits.ts";
 import { type Command, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 import { countOperations } from "../store/transactions/check.ts";

@@ -14,7 +14,7 @@ export function credentialsIn(keyDir: string): string {
 /** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all permissions. */
 export async function secureKeyDir(keyDir: string, host: string): Promise<void> {
   const { createCa, issueClientCertificate, issueServerCertificate } =
-    await import("../security/certificates/issue.ts");
+    await import("../security/certificates/issue-certificates.ts");
   const ca = await createCa("synod dev");
   const server = await issueServerCertificate(ca, ["localhost", host]);
   const client = await issueClientCertificate(ca, PRINCIPAL);

@@ -7,11 +7,11 @@ import { requireKnownFormat } from "../engine/storage/directory/identity-file.ts
 import { credentialsIn, openKeyDir, secureKeyDir } from "./dev-credentials.ts";
 import { DevDirectory, type DevNode, type DevSettings } from "./dev-directory.ts";
 import type { LocalNode } from "./local-node.ts";
-import { endLeftovers } from "./leftovers.ts";
-import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts";
+import { killOrphans } from "./orphaned-processes.ts";
+import { joinCluster, leaveCluster, type MembershipTask } from "./join-and-leave.ts";
 import { NodeProcesses, type NodeProcessesOptions } from "./node-processes.ts";
 import { claimPorts, findPorts, HOST } from "./ports.ts";
-import { ifPossible } from "./if-possible.ts";
+import { bestEffort } from "./best-effort.ts";
 import { writeJson } from "./json-file.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { keptForkError, readFence } from "../engine/storage/directory/fence-file.ts";
@@ -58,7 +58,7 @@ export class LocalCluster extends NodeProcesses {
     this.#directory = new DevDirectory(options.directory);
     // Only the owner may read the token in the link.
     this.on("change", () =>
-      ifPossible(() => writeJson(this.#directory.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
+      bestEffort(() => writeJson(this.#directory.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
     );
   }
 
@@ -101,7 +101,7 @@ export class LocalCluster extends NodeProcesses {
     this.requireNotEnding();
     this.#unlock = await this.#lock();
     try {
-      for (const pid of await endLeftovers(this.#directory))
+      for (const pid of await killOrphans(this.#directory))
         this.#report(`killed process ${pid}, left over from an earlier run`);
       if (this.#options.fresh === true) this.#directory.clear();
       const settings = this.#directory.settings(this.#options.nodes);

@@ -1,5 +1,5 @@
 import { closeSync, openSync, renameSync, writeSync } from "node:fs";
-import { ifPossible } from "./if-possible.ts";
+import { bestEffort } from "./best-effort.ts";
 
 const MAX_BYTES = 8 * 1024 * 1024;
 
@@ -19,14 +19,14 @@ export class LogFile {
     this.close();
     this.#isOpen = true;
     this.#bytes = 0;
-    ifPossible(() => renameSync(this.#path, `${this.#path}.1`));
+    bestEffort(() => renameSync(this.#path, `${this.#path}.1`));
     this.write(new Uint8Array(0));
   }
 
   write(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
     if (this.#bytes > 0 && this.#bytes + bytes.length > MAX_BYTES) this.rotate();
-    ifPossible(() => (this.#bytes += writeSync((this.#file ??= openSync(this.#path, "w", 0o600)), bytes)));
+    bestEffort(() => (this.#bytes += writeSync((this.#file ??= openSync(this.#path, "w", 0o600)), bytes)));
   }
 
   close(): void {

@@ -18,8 +18,8 @@ export interface PacemakerParts extends ProposerParts {
 }
 
 /**
- * Starts and ends campaigns and leaderships, so that one live member leads for a long time (Paxos Made Simple,
- * section 2.4). A wrong decision here costs time, but never safety.
+ * Starts and ends campaigns and leaderships, so that one live member leads for a long time (Paxos Made Simple, section
+ * 2.4). A wrong decision here costs time, but never safety.
  */
 export class Pacemaker {
   readonly #context: Context;

@@ -28,8 +28,7 @@ export interface Retained {
  * The log of one member, in memory. It can have gaps, because a member may accept a slot before it has received the
  * ones below.
  *
- * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the WAL
- * (`evict`).
+ * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the WAL (`evict`).
  */
 export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();

@@ -5,7 +5,7 @@ import { requireMemberPlatform } from "../base/system/platform.ts";
 import { soon, systemClock } from "../base/system/system-clock.ts";
 import { type MemberOptions, readOptions } from "./embedded/options.ts";
 import type { Member } from "../engine/member/member.ts";
-import { keepRunning, type Reopening } from "../server/process/keep-running.ts";
+import { keepRunning, type Reopening } from "../server/process/restart-loop.ts";
 import { type RunningMember, startMember } from "../server/process/start.ts";
 import { MemberService } from "../server/service/member-service.ts";
 import { adapt, type UserState } from "./adapter.ts";

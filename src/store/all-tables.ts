@@ -2,7 +2,7 @@ import { AlarmTable } from "./alarms.ts";
 import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
-import { IdempotencyTable } from "./retries/idempotency-table.ts";
+import { IdempotencyTable } from "./deduplication/idempotency-table.ts";
 import { AttributesTable } from "./attributes-table.ts";
 import type { StateTable } from "../engine/state/state-table.ts";
 import { KeyStore } from "./mvcc/key-store.ts";

@@ -1,6 +1,6 @@
 import type { CommandRules } from "../engine/state-machine.ts";
 import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "./command-table.ts";
-import { growsState } from "./growth.ts";
+import { growsState } from "./commands-that-grow.ts";
 import { joinRenewals } from "./leases/joined-renewals.ts";
 import { commandStart } from "./etcd-users/etcd-principal.ts";
 

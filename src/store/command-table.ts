@@ -11,7 +11,10 @@ interface CommandTraits {
   readonly since: number;
   /** The type of its result, unless the state machine refuses it. Each command has a type of its own. */
   readonly result: Exclude<Result["type"], "refused" | "denied">;
-  /** Whether the command can make the state larger. For transactions, `growth.ts` also inspects the operations. */
+  /**
+   * Whether the command can make the state larger. For transactions, `commands-that-grow.ts` also inspects the
+   * operations.
+   */
   readonly growsState: boolean;
   /**
    * Whether the command may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if it
@@ -134,7 +137,8 @@ export const COMMANDS = {
     code: 16,
     since: 1,
     result: "attributesOffered",
-    // The table of member attributes is bounded, and a member with a full disk must stay replaceable (rule 15, full disk).
+    // The table of member attributes is bounded, and a member with a full disk must stay replaceable (rule 15, full
+    // disk).
     growsState: false,
     repeatable: "always",
     sender: "etcdPort",

@@ -1,5 +1,5 @@
 import { LIMITS } from "../base/limits.ts";
-import { DEFAULT_SESSION_LIMITS, type SessionLimits } from "../engine/state/session-limits.ts";
+import { DEFAULT_SESSION_LIMITS, type SessionLimits } from "../engine/state/deduplication/session-limits.ts";
 
 /** The maximum key size, in bytes. The minimum is 1. */
 export const MAX_KEY_BYTES = LIMITS.keyBytes.value;

@@ -1,5 +1,5 @@
 import { LIMITS } from "../base/limits.ts";
-import { firstInOrder } from "./first-in-order.ts";
+import { partialSort } from "./partial-sort.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import { keptBy } from "./own-keys.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
@@ -101,7 +101,7 @@ export function* best(items: readonly RangeItem[], order: RangeOrder, limit: num
   // No budget counts the bytes of the keys, and comparing long ones would take seconds.
   if (by === "key") return (descending ? items.toReversed() : items).slice(0, limit);
   const costOf = (item: RangeItem): number => 1 + (by === "value" ? item.value.length >> 4 : 0);
-  return yield* firstInOrder(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);
+  return yield* partialSort(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type SynodClient, SynodError } from "../../src/index.ts";
 import { decodeCommand } from "../../src/store/commands.ts";
-import { growsState } from "../../src/store/growth.ts";
+import { growsState } from "../../src/store/commands-that-grow.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { start } from "./start.ts";
 

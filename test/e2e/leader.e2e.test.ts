@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { defaultFetch, readBody } from "../../src/security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../src/security/credentials/authenticated-fetch.ts";
 import { requestTo } from "../../src/console/server/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
 import { Program } from "../harness/program.ts";

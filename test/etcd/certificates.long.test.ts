@@ -1,6 +1,10 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { createCa, issueClientCertificate, issueServerCertificate } from "../../src/security/certificates/issue.ts";
+import {
+  createCa,
+  issueClientCertificate,
+  issueServerCertificate,
+} from "../../src/security/certificates/issue-certificates.ts";
 import { joinPem } from "../../src/security/certificates/pem.ts";
 import { shortId } from "../../src/etcd/proto/integers.ts";
 import { ca, FILES, SecureCluster } from "../security/access/secure-cluster.ts";

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { issueClientCertificate } from "../../src/security/certificates/issue.ts";
+import { issueClientCertificate } from "../../src/security/certificates/issue-certificates.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/users/passwords.ts";
 import { Job } from "../../src/net/scheduler/job.ts";
 import { TaskQueue } from "../../src/net/scheduler/task-queue.ts";

@@ -15,7 +15,7 @@ const NEAR_TESTS: Readonly<Record<string, readonly string[]>> = {
   "src/paxos/": ["test/paxos/", "test/simulation/scenario/scenarios"],
   "src/engine/": [
     "test/engine/",
-    "test/store/retries/",
+    "test/store/deduplication/",
     "test/store/new-cluster",
     "test/simulation/scenario/scenarios",
   ],

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ROOT, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { createCa } from "../../src/security/certificates/issue.ts";
+import { createCa } from "../../src/security/certificates/issue-certificates.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Program } from "../harness/program.ts";
 import { ca, FILES, secret, SecureCluster } from "../security/access/secure-cluster.ts";

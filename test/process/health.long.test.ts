@@ -111,9 +111,7 @@ describe.skipIf(unavailable !== null)(`a hung disk${unavailable === null ? "" : 
       try {
         await until("the leader knows of the hung disk", async () => {
           const listed = (await clientOf(leader.url).members()).members;
-          const found = listed.map(({ name, health }) =>
-            name === sick.name ? health?.live === false : health?.ready,
-          );
+          const found = listed.map(({ name, health }) => (name === sick.name ? health?.live === false : health?.ready));
           return found.every(Boolean) ? null : JSON.stringify(listed);
         });
         // Health travels between the members in reports, and a view that needs a late member lacks it for a moment.

@@ -251,7 +251,10 @@ it("a removed member that restarts learns of its removal, refuses requests and d
           await newMember.untilRole("removed");
           expect(await put(newMember.url, "k", "v")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
           expect(await get(newMember.url, "k")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
-          expect(await get(newMember.url, "k?consistency=local")).toMatchObject({ status: 503, code: "SYNOD_ERR_LEFT" });
+          expect(await get(newMember.url, "k?consistency=local")).toMatchObject({
+            status: 503,
+            code: "SYNOD_ERR_LEFT",
+          });
           await expect(at(newMember.url).members()).rejects.toMatchObject({ code: "SYNOD_ERR_LEFT" });
           await load.acknowledged(300);
         }

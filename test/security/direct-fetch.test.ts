@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { send } from "../../src/engine/calls/http-call.ts";
-import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../src/security/credentials/authenticated-fetch.ts";
 
 /** Sends a write to a program that gives this answer to the first bytes of each connection. */
 async function writeTo(scheme: string, answer: string): Promise<unknown> {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { COMMANDS, isClientCommand, isSafeToRetry } from "../../src/store/command-table.ts";
-import { growsState } from "../../src/store/growth.ts";
+import { growsState } from "../../src/store/commands-that-grow.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { END, HEADER } from "../../src/engine/state/snapshot-format.ts";
 import { STORE } from "../../src/store/store-state.ts";

@@ -2,7 +2,7 @@ import { exec } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { defaultFetch, readBody } from "../../src/security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../src/security/credentials/authenticated-fetch.ts";
 import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { Member } from "./door.ts";

@@ -59,10 +59,10 @@ export const CLIENTS: readonly Plant[] = [
     name: "restored-sessions-lose-their-order",
     rule: "20",
     mistake: "Sessions from a snapshot expire in the order of their ids instead of their last use.",
-    test: "store/retries/exactly-once.test.ts",
+    test: "store/deduplication/exactly-once.test.ts",
     patches: [
       {
-        file: "engine/state/session-table.ts",
+        file: "engine/state/deduplication/session-table.ts",
         replace: "[...this.#byId.values()].toSorted((left, right) => left.lastUse - right.lastUse)",
         by: "[...this.#byId.values()]",
       },
@@ -86,7 +86,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A session remembers only the result of its highest sequence number, although lower ones may be retried.",
     patches: [
       {
-        file: "engine/state/session.ts",
+        file: "engine/state/deduplication/session.ts",
         replace: "return this.#results.get(sequence);",
         by: "return Math.max(...this.#results.keys()) === sequence ? this.#results.get(sequence) : undefined;",
       },
@@ -98,12 +98,12 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A write under an expired session executes.",
     patches: [
       {
-        file: "engine/state/session-table.ts",
+        file: "engine/state/deduplication/session-table.ts",
         replace: '    if (session === null) return rules.refusal("SYNOD_ERR_SESSION_EXPIRED");',
         by: "    this.#session = session; if (session === null) return null;",
       },
       {
-        file: "engine/state/session-table.ts",
+        file: "engine/state/deduplication/session-table.ts",
         replace: 'const session = this.#session; assert(session !== null, "a write");',
         by: "const session = this.#session; if (session === null) return;",
       },

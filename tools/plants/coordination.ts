@@ -163,12 +163,12 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "The leader raises the state version although members that it has no link to may not understand it.",
     patches: [
       {
-        file: "engine/member/membership/version-upgrade.ts",
+        file: "engine/member/admin/version-upgrade.ts",
         replace: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);",
         by: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? this.#context.newestVersion);",
       },
     ],
-    test: "engine/member/membership/version-upgrade.test.ts",
+    test: "engine/member/admin/version-upgrade.test.ts",
   },
   {
     name: "snapshot-swallows-proposals",

@@ -273,7 +273,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A snapshot does not contain the used idempotency keys.",
     patches: [
       {
-        file: "store/retries/idempotency-table.ts",
+        file: "store/deduplication/idempotency-table.ts",
         replace: "const entries = this.#byAge.clone();",
         by: "const entries: OrderedMap<number, IdempotencyEntry> = numberMap();",
       },

@@ -21,7 +21,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A member with an empty disk accepts a bootstrap record that contains its name, whatever the member id.",
     patches: [
       {
-        file: "engine/member/membership/bootstrap-check.ts",
+        file: "engine/member/admin/bootstrap-check.ts",
         replace: "allMembers(bootstrap.configuration).some(",
         by: "allMembers(bootstrap.configuration).map(({ name, id }) => ({ id: name === identity.name ? identity.id : id })).some(",
       },
@@ -33,7 +33,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A peer may connect with fewer durable records than it had before.",
     patches: [
       {
-        file: "engine/member/forks/boots.ts",
+        file: "engine/member/forks/copied-directory-check.ts",
         replace: "member === running.member);",
         by: "member === running.member).slice(0, 0);",
       },

@@ -1,6 +1,6 @@
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { MAX_RESTORED_COUNTER } from "../../store/foreign-state.ts";
+import { MAX_RESTORED_COUNTER } from "../../store/snapshot-validation.ts";
 import type { Position } from "../../store/position.ts";
 
 /** The id of a timeline. */

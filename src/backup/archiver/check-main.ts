@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { SILENT } from "../../base/text/progress.ts";
 import { checkBackup } from "../restore/checked-backup.ts";
 import { ARCHIVER_BYTES, type Outcome } from "./check-in-child.ts";
-import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
+import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 
 process.on("disconnect", () => process.exit(1));

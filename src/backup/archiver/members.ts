@@ -6,7 +6,7 @@ import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { download } from "../../client/admin/download.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch } from "../../security/credentials/authenticated-fetch.ts";
 import type { Position } from "../../store/position.ts";
 
 /** The next member is asked too after this long. A frozen member then costs a fifth of the promised five seconds. */

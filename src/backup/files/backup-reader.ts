@@ -3,7 +3,7 @@ import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { BACKUP_FORMAT } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { StateRestorer } from "../../engine/state/restorer.ts";
-import { CounterReader } from "../../store/foreign-state.ts";
+import { CounterReader } from "../../store/snapshot-validation.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "../../api/backup-format.ts";
 import { readId, readOrigin, readTime, type SeenArchive } from "../../engine/storage/directory/origin.ts";

@@ -63,7 +63,8 @@ async function listFiles(fileSystem: FileSystem, directory: string): Promise<str
 async function hasData(fileSystem: FileSystem, directory: string, paths: readonly string[]): Promise<boolean> {
   const has = (name: string): boolean => paths.some((path) => path.split("/")[0] === name);
   if (has(SWAP_FILE)) return !(await isResetPending(fileSystem, directory));
-  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), CLUSTER_ID_MISMATCH_FILE, SNAPSHOT_DIRECTORY].some(has)) return true;
+  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), CLUSTER_ID_MISMATCH_FILE, SNAPSHOT_DIRECTORY].some(has))
+    return true;
   if (!has(WAL_DIRECTORY)) return false;
   // The bootstrap record may be lost, so the other files must agree.
   const owner = await readIdentity(fileSystem, directory);

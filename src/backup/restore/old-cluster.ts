@@ -2,7 +2,7 @@ import { exchange, type Fetch } from "../../engine/calls/http-call.ts";
 import { fetchStatus } from "../../engine/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { fetchWithoutCredentials, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { fetchWithoutCredentials, fetchWith } from "../../security/credentials/authenticated-fetch.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { fetchWithoutCredentials } from "../../security/credentials/fetch-with.ts";
+import { fetchWithoutCredentials } from "../../security/credentials/authenticated-fetch.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 /** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */

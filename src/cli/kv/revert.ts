@@ -15,7 +15,7 @@ import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
-import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
+import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 import { connectRaw } from "../connect.ts";
 import { reportPartialFailure } from "../exit-codes.ts";

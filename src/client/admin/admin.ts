@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isMemberId } from "../../paxos/ids.ts";
 import { type ChangeOptions, MemberClient } from "../../engine/calls/member-client.ts";
-import { membersNamed } from "../../engine/cluster/members-named.ts";
+import { membersNamed } from "../../engine/cluster/members-by-name.ts";
 import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
 import { nextJoinStep } from "../../engine/membership/learner-promotion.ts";

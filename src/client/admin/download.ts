@@ -1,5 +1,5 @@
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { defaultFetch, readBody } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../security/credentials/authenticated-fetch.ts";
 import { noAnswer, requireOk } from "../../engine/calls/http-call.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 

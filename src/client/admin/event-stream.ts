@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { createParser } from "eventsource-parser";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { defaultCredentials } from "../../security/credentials/credentials.ts";
-import { fetchWith } from "../../security/credentials/fetch-with.ts";
+import { fetchWith } from "../../security/credentials/authenticated-fetch.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 /** One server-sent event. */

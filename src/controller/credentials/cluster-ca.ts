@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
-import { createCa } from "../../security/certificates/issue.ts";
+import { createCa } from "../../security/certificates/issue-certificates.ts";
 import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../security/certificates/pem.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";

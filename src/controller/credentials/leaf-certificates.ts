@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
-import { issueClientCertificate, issueServerCertificate } from "../../security/certificates/issue.ts";
+import { issueClientCertificate, issueServerCertificate } from "../../security/certificates/issue-certificates.ts";
 import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../security/certificates/pem.ts";
 import type { Reason } from "../plan/step.ts";
 import { clientHost, serverNames } from "../resource/names.ts";

@@ -1,6 +1,6 @@
 import { MEMBER_PORT } from "../../base/defaults.ts";
 import { formatHostPort } from "../../net/host-port.ts";
-import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { type Fetch, fetchWith } from "../../security/credentials/authenticated-fetch.ts";
 import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
 import { MemberClient } from "../../engine/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
@@ -19,7 +19,9 @@ const MEMBERS_MS = 2_500;
  * timeout the member continues the change, and the next pass sees its progress; a change is never made twice.
  */
 const CHANGE_MS = 5_000;
-/** A real member answers with a few KiB. But a pod can run any image, and all clusters share the controller's memory. */
+/**
+ * A real member answers with a few KiB. But a pod can run any image, and all clusters share the controller's memory.
+ */
 const MAX_ANSWER_BYTES = 128 * 1024;
 
 export interface PodAddress {

@@ -1,6 +1,6 @@
 import { memberAddress, podName } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
-import { configuredAt, type Situation } from "./situation.ts";
+import { configuredAt, type ClusterState } from "./cluster-state.ts";
 import { act, type Step } from "./step.ts";
 
 /**
@@ -8,16 +8,16 @@ import { act, type Step } from "./step.ts";
  * happens after a restore into another namespace or Kubernetes cluster, and when `clusterDomain` changes. Without the
  * update, the members can find each other only as long as they all know their previous addresses.
  */
-export function changeAddress(situation: Situation): Step | null {
+export function changeAddress(clusterState: ClusterState): Step | null {
   const {
     stable,
     name,
     members,
     observed: { cluster },
-  } = situation;
+  } = clusterState;
   if (stable === null) return null;
   const moved = [...members.values()].find(({ id, ordinal }) =>
-    configuredAt(situation, stable, ordinal).some(
+    configuredAt(clusterState, stable, ordinal).some(
       (member) => member.id === id && member.address !== memberAddress(cluster, ordinal),
     ),
   );
@@ -34,7 +34,7 @@ export function changeAddress(situation: Situation): Step | null {
  * Tells members the IP addresses of running peers that they have no link to. Pods that restart together would otherwise
  * wait until DNS has dropped their old addresses, which takes 30 s on kind.
  */
-export function sendPeerAddresses({ members, pods, clusterId }: Situation): readonly Action[] {
+export function sendPeerAddresses({ members, pods, clusterId }: ClusterState): readonly Action[] {
   const running = [...members.values()].flatMap(({ ordinal, id, name, cluster, fence, peers = [] }) => {
     const ip = pods.get(ordinal)?.ip ?? null;
     if (ip === null || fence !== null || cluster === null || cluster !== (clusterId ?? cluster)) return [];

@@ -3,14 +3,14 @@ import { belonging, controllerOf } from "../manifests/owner.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Notice } from "./actions.ts";
 import type { ClaimContents, Observed } from "./observed.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { startAfresh } from "./volume-advice.ts";
 
 const KEPT_DIRECTORIES =
   "Some provisioners keep the directory of a deleted claim, and give it to the next claim of that name.";
 
 /** Says that a new PaxosCluster continues an older cluster, in the pass that first puts its id into the status. */
-export function adoptedCluster({ observed, clusterId, name }: Situation): readonly Notice[] {
+export function adoptedCluster({ observed, clusterId, name }: ClusterState): readonly Notice[] {
   const { cluster, bootstrap, objects } = observed;
   if (clusterId === null || cluster.status?.clusterId !== undefined) return [];
   const names = namesOf(name);

@@ -1,7 +1,7 @@
 import type { V1Deployment } from "@kubernetes/client-node";
 import { chooseAdvice } from "../../api/archiving.ts";
 import { ARCHIVE_NAME, namesOf } from "../resource/names.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { act, type Step, type Verdict } from "./step.ts";
 import { withVolumeCure } from "./volume-advice.ts";
 
@@ -18,12 +18,12 @@ const AGES = [
 const MAX_ERROR_CHARS = 500;
 
 /** Whether a restore from `spec.backup` would give this cluster's state. Null if the cluster has no archive. */
-export function backedUp(situation: Situation): Verdict | null {
-  const { observed, desired, name } = situation;
+export function backedUp(clusterState: ClusterState): Verdict | null {
+  const { observed, desired, name } = clusterState;
   const { cluster, objects, missing = [], backupFaults } = observed;
   if (cluster.spec.backup === undefined)
-    return wasRemoved(situation) ? unknown("InProgress", "spec.backup was removed.") : null;
-  const archive = archiveOf(situation);
+    return wasRemoved(clusterState) ? unknown("InProgress", "spec.backup was removed.") : null;
+  const archive = archiveOf(clusterState);
   const [, age] = AGES.findLast(([seconds]) => (archive?.unarchivedMs ?? 0) > seconds * 1_000) ?? [];
   const failing = (reason: Verdict["reason"], cause: string): Verdict => ({
     status: "False",
@@ -56,22 +56,22 @@ export function backedUp(situation: Situation): Verdict | null {
 }
 
 /** Tells the members that `spec.backup` was removed. A write that waits shows that the last archiver has ended. */
-export function forgetArchive(situation: Situation): Step | null {
-  const hasEnded = (archiveOf(situation)?.unarchivedMs ?? 0) > AGES[0][0] * 1_000;
-  if (!hasEnded || !wasRemoved(situation) || situation.stable === null) return null;
+export function forgetArchive(clusterState: ClusterState): Step | null {
+  const hasEnded = (archiveOf(clusterState)?.unarchivedMs ?? 0) > AGES[0][0] * 1_000;
+  if (!hasEnded || !wasRemoved(clusterState) || clusterState.stable === null) return null;
   return act([{ type: "forgetArchive" }], "Telling the members that spec.backup was removed.");
 }
 
 /** The condition stays until the members know. Without it, they expect an archiver that somebody else runs. */
-function wasRemoved(situation: Situation): boolean {
-  const { spec, status } = situation.observed.cluster;
+function wasRemoved(clusterState: ClusterState): boolean {
+  const { spec, status } = clusterState.observed.cluster;
   const had = status?.conditions?.some(({ type }) => type === "BackedUp") === true;
-  const archive = archiveOf(situation);
+  const archive = archiveOf(clusterState);
   return spec.backup === undefined && had && archive !== null && archive?.expected !== false;
 }
 
 /** The newest report about `spec.backup`. Null if the members know only other archives. */
-function archiveOf({ members, clusterId }: Situation) {
+function archiveOf({ members, clusterId }: ClusterState) {
   const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
   const newest = own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0];
   if (!newest?.archives?.length) return newest?.archive;

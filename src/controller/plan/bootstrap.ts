@@ -6,7 +6,7 @@ import { votersOf } from "./configured-members.ts";
 import { restoreCommand } from "./disaster-commands.ts";
 import type { ObservedMember } from "./observed.ts";
 import { claimedOrdinals } from "./replicas.ts";
-import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
+import { isInitialMember, ordinalsBelow, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait, nameList } from "./step.ts";
 
 /**
@@ -14,16 +14,16 @@ import { act, type Step, wait, nameList } from "./step.ts";
  * member must report its member id, including those on volumes of an earlier cluster. If any volume carries a cluster
  * id, a cluster already exists and nothing is bootstrapped.
  */
-export function planBootstrap(situation: Situation): Step | null {
+export function planBootstrap(clusterState: ClusterState): Step | null {
   const {
     observed: { bootstrap, statefulSet, cluster },
     clusterId,
     desired,
     members,
     name,
-  } = situation;
+  } = clusterState;
   if (bootstrap !== null || clusterId !== null) return null;
-  const count = Math.max(desired, Math.min(statefulSet?.replicas ?? 0, MAX_MEMBERS), claimedOrdinals(situation));
+  const count = Math.max(desired, Math.min(statefulSet?.replicas ?? 0, MAX_MEMBERS), claimedOrdinals(clusterState));
   const answers = ordinalsBelow(count).map((ordinal) => members.get(ordinal));
   const silent = ordinalsBelow(count).filter((ordinal) => answers[ordinal] === undefined);
   if (silent.length > 0) {
@@ -65,13 +65,13 @@ function isBlank({ cluster, fence }: ObservedMember): boolean {
 }
 
 /** Sends the bootstrap record to each member that it lists and that does not have it yet. Safe to repeat. */
-export function confirmBootstrap(situation: Situation): Step | null {
+export function confirmBootstrap(clusterState: ClusterState): Step | null {
   const {
     observed: { bootstrap },
     members,
-  } = situation;
+  } = clusterState;
   if (bootstrap === null) return null;
-  const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(situation, member.id));
+  const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(clusterState, member.id));
   if (missing.length === 0) return null;
   const names = nameList(missing);
   return act(
@@ -84,7 +84,7 @@ export function confirmBootstrap(situation: Situation): Step | null {
  * Recreates the bootstrap record if somebody deleted it, or if the cluster was recovered from a volume and never had
  * one. It lists the current voters. They all know their cluster already, so the new record is not sent to anybody.
  */
-export function restoreBootstrap({ observed: { bootstrap }, clusterId, stable }: Situation): readonly Action[] {
+export function restoreBootstrap({ observed: { bootstrap }, clusterId, stable }: ClusterState): readonly Action[] {
   if (bootstrap !== null || clusterId === null || stable === null) return [];
   const members = votersOf(stable).map(({ id, name, address }) => ({ id, name, address }));
   return [{ type: "createBootstrap", cluster: clusterId, members }];

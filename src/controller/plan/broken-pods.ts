@@ -1,5 +1,5 @@
 import type { ObservedPod } from "./observed.ts";
-import { byOrdinal, type Situation } from "./situation.ts";
+import { byOrdinal, type ClusterState } from "./cluster-state.ts";
 import { act, type Step } from "./step.ts";
 
 /** A pod gets this long before it is replaced for its disk, so that a lasting failure shows in the conditions. */
@@ -9,7 +9,7 @@ const REMOUNT_MS = 300_000;
  * Replaces an outdated pod that is not running, with or without a quorum. Replacing it does no harm, and the new
  * revision may fix it. This is how a cluster recovers from a broken image once a working one is set.
  */
-export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situation): Step | null {
+export function replaceOutdatedPod({ observed: { statefulSet, pods } }: ClusterState): Step | null {
   if (statefulSet === null || !statefulSet.specObserved) return null;
   const dead = byOrdinal(pods).find(
     (pod) =>
@@ -30,7 +30,7 @@ export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situatio
  * Replaces a pod whose member cannot start on its volume. After an I/O error, a file system may refuse writes until it
  * is mounted again. The kubelet does that for a new pod, but not for a new container.
  */
-export function remountVolume({ observed: { pods, nowMs } }: Situation): Step | null {
+export function remountVolume({ observed: { pods, nowMs } }: ClusterState): Step | null {
   const failed = byOrdinal(pods)
     .filter(({ running, terminating, createdMs }) => !running && !terminating && nowMs - createdMs >= REMOUNT_MS)
     .find(needsRemount);

@@ -9,8 +9,8 @@ import type { ObservedMember } from "./observed.ts";
 import { type Findings, progressOf } from "./progress.ts";
 import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
-import { configuredAt, isStarting, ordinalsBelow, quorumLostMs, type Situation } from "./situation.ts";
-import { spreadOf } from "./spread.ts";
+import { configuredAt, isStarting, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
+import { spreadOf } from "./topology-spread.ts";
 import { holds, type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { remarksOn } from "./unmet-fields.ts";
@@ -21,34 +21,34 @@ import { recovering } from "./recovery.ts";
 const LONG_OUTAGE_MS = 120_000;
 
 /** The conditions that apply. Each keeps its transition time until its status changes. */
-export function conditionsOf(situation: Situation, findings: Findings): readonly Condition[] {
+export function conditionsOf(clusterState: ClusterState, findings: Findings): readonly Condition[] {
   const {
     cluster: { metadata, status },
     nowMs,
-  } = situation.observed;
+  } = clusterState.observed;
   const previousOf = (type: ConditionType): Condition | undefined =>
     status?.conditions?.find((condition) => condition.type === type);
-  const held = recovering(situation.observed);
-  const quorate: Verdict = held === null ? quorateOf(situation) : { status: "False", ...held };
-  const [cause] = [...faultsAmong(situation.observed, findings.problems), ...findings.problems];
+  const held = recovering(clusterState.observed);
+  const quorate: Verdict = held === null ? quorateOf(clusterState) : { status: "False", ...held };
+  const [cause] = [...faultsAmong(clusterState.observed, findings.problems), ...findings.problems];
   // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true. Server-side apply can remove the
   // CRD's default for it only after the controller has written that condition once.
-  const isStopped = situation.desired === 0 && held === null && previousOf("Ready")?.reason !== "NoController";
-  const ready = isStopped ? null : readyOf(situation, quorate);
-  const { Reconciling = null, Stalled = null } = progressOf(situation, findings, ready);
+  const isStopped = clusterState.desired === 0 && held === null && previousOf("Ready")?.reason !== "NoController";
+  const ready = isStopped ? null : readyOf(clusterState, quorate);
+  const { Reconciling = null, Stalled = null } = progressOf(clusterState, findings, ready);
   const aspects = {
-    Secure: secureOf(situation),
-    Spread: spreadOf(situation.observed),
-    BackedUp: backedUp(situation),
+    Secure: secureOf(clusterState),
+    Spread: spreadOf(clusterState.observed),
+    BackedUp: backedUp(clusterState),
   };
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
     Ready: ready?.status === "False" ? withCause(ready, cause) : ready,
     Quorate: quorate,
     Reconciling: Reconciling?.status === "True" ? withCause(Reconciling, cause) : Reconciling,
     Stalled,
-    Degraded: degradedOf(situation, findings, { Ready: ready, ...aspects }),
+    Degraded: degradedOf(clusterState, findings, { Ready: ready, ...aspects }),
     ...aspects,
-    Restored: restoredOf(situation),
+    Restored: restoredOf(clusterState),
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {
     const previous = previousOf(type);
@@ -69,12 +69,12 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   });
 }
 
-function quorateOf(situation: Situation): Verdict {
-  const { clusterId, configuration, members, desired } = situation;
+function quorateOf(clusterState: ClusterState): Verdict {
+  const { clusterId, configuration, members, desired } = clusterState;
   if (desired === 0 && members.size === 0) return STOPPED;
   const voters = configuration === null ? [] : votersOf(configuration);
   if (configuration?.fromLeader === true && hasLiveQuorum(voters)) return holds("A majority of the voters is alive.");
-  if (clusterId === null || isStarting(situation.observed, "Quorate"))
+  if (clusterId === null || isStarting(clusterState.observed, "Quorate"))
     return { status: "False", reason: "NotBootstrapped", message: "The cluster has not started yet." };
   if (configuration === null && members.size === 0) {
     return {
@@ -82,7 +82,7 @@ function quorateOf(situation: Situation): Verdict {
       reason: "NoQuorum",
       message:
         "No member answers the controller. Check that the pods run, and that no NetworkPolicy blocks the controller." +
-        lastResort(situation),
+        lastResort(clusterState),
     };
   }
   const live = voters.filter(isLive).length;
@@ -94,35 +94,35 @@ function quorateOf(situation: Situation): Verdict {
     reason: "NoQuorum",
     message:
       `No leader has a majority, so reads and writes fail.${needed} Members rejoin on their own ` +
-      `as soon as their pods run again.${lastResort(situation)}`,
+      `as soon as their pods run again.${lastResort(clusterState)}`,
   };
 }
 
 /** The command for members that never return. While a majority has data, only Degraded can tell what they need. */
-function lastResort(situation: Situation): string {
-  const { configuration, members, desired } = situation;
-  const { cluster } = situation.observed;
+function lastResort(clusterState: ClusterState): string {
+  const { configuration, members, desired } = clusterState;
+  const { cluster } = clusterState.observed;
   const withData = [...members.values()].filter((member) => member.cluster !== null).length;
-  if (quorumLostMs(situation, ["False", "Unknown"]) < LONG_OUTAGE_MS || withData >= majorityOf(desired)) return "";
+  if (quorumLostMs(clusterState, ["False", "Unknown"]) < LONG_OUTAGE_MS || withData >= majorityOf(desired)) return "";
   if (configuration !== null || withData > 0)
     return ` If the volumes of a majority are lost for good, run ${recoverCommand(cluster)}.`;
   const hasBackups = (cluster.spec.backup ?? cluster.spec.restoreFrom) !== undefined;
   return hasBackups ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.` : "";
 }
 
-function readyOf(situation: Situation, quorate: Verdict): Verdict {
-  const { configuration, desired, name } = situation;
+function readyOf(clusterState: ClusterState, quorate: Verdict): Verdict {
+  const { configuration, desired, name } = clusterState;
   if (quorate.status !== "True" || configuration === null) return { ...quorate, status: "False" };
-  const ready = readyVoters(situation);
+  const ready = readyVoters(clusterState);
   const voters = votersOf(configuration).length;
   if (ready < desired) {
     const unready = ordinalsBelow(desired)
-      .filter((ordinal) => !isReady(situation, ordinal))
-      .map((ordinal) => `${podName(name, ordinal)}${reasonOf(situation.members.get(ordinal))}`);
+      .filter((ordinal) => !isReady(clusterState, ordinal))
+      .map((ordinal) => `${podName(name, ordinal)}${reasonOf(clusterState.members.get(ordinal))}`);
     const who = unready.length === 0 ? "" : ` Not ready: ${unready.join(", ")}.`;
     return {
       status: "False",
-      reason: isStarting(situation.observed) ? "NotBootstrapped" : "MembersNotReady",
+      reason: isStarting(clusterState.observed) ? "NotBootstrapped" : "MembersNotReady",
       message: `${ready} of ${desired} members are ready voters.${who}${ready === 0 ? "" : " The cluster still serves requests."}`,
     };
   }
@@ -146,25 +146,30 @@ function reasonOf(member: ObservedMember | undefined): string {
 }
 
 /** The number of desired members that vote and whose pods are ready. */
-export function readyVoters(situation: Situation): number {
-  const { configuration, desired } = situation;
+export function readyVoters(clusterState: ClusterState): number {
+  const { configuration, desired } = clusterState;
   if (configuration === null) return 0;
   return ordinalsBelow(desired).filter(
     (ordinal) =>
-      isReady(situation, ordinal) &&
-      configuredAt(situation, configuration, ordinal).some(({ role }) => role === "voter"),
+      isReady(clusterState, ordinal) &&
+      configuredAt(clusterState, configuration, ordinal).some(({ role }) => role === "voter"),
   ).length;
 }
 
 /** The pod of a dead node looks ready until Kubernetes notices the loss. */
-function isReady(situation: Situation, ordinal: number): boolean {
+function isReady(clusterState: ClusterState, ordinal: number): boolean {
   return (
-    situation.pods.get(ordinal)?.ready === true && strandedMembers(situation).every((each) => each.ordinal !== ordinal)
+    clusterState.pods.get(ordinal)?.ready === true &&
+    strandedMembers(clusterState).every((each) => each.ordinal !== ordinal)
   );
 }
 
 /** It says "No problems found" only if no other condition and no field of the spec gives cause for doubt. */
-function degradedOf({ observed }: Situation, { problems }: Findings, others: Record<string, Verdict | null>): Verdict {
+function degradedOf(
+  { observed }: ClusterState,
+  { problems }: Findings,
+  others: Record<string, Verdict | null>,
+): Verdict {
   const faults = faultsAmong(observed, problems);
   // No other problem may hide Blocked: `synod recover` relies on it to start no job with refused privileges.
   const first = faults.find(({ reason }) => reason === "Blocked") ?? faults[0];

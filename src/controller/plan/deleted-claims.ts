@@ -1,22 +1,22 @@
 import { claimName } from "../resource/names.ts";
 import type { ObservedPod } from "./observed.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { type Problem, nameList } from "./step.ts";
 
 /**
  * The pods whose claims somebody has deleted. Kubernetes keeps such a volume only for as long as its pod exists. While
  * there is one, the controller deletes no pod and removes none from the StatefulSet.
  */
-export function podsWithDeletedClaims({ observed: { claims, pods } }: Situation): readonly ObservedPod[] {
+export function podsWithDeletedClaims({ observed: { claims, pods } }: ClusterState): readonly ObservedPod[] {
   return pods.filter(
     ({ ordinal, node, terminating }) =>
       node !== null && !terminating && claims.some((claim) => claim.ordinal === ordinal && claim.terminating),
   );
 }
 
-export function deletedClaimsInUse(situation: Situation): Problem | null {
-  const { name, desired } = situation;
-  const pods = podsWithDeletedClaims(situation);
+export function deletedClaimsInUse(clusterState: ClusterState): Problem | null {
+  const { name, desired } = clusterState;
+  const pods = podsWithDeletedClaims(clusterState);
   if (pods.length === 0) return null;
   const grow = desired < 3 ? "Set spec.replicas to at least 3. " : "";
   return {
@@ -31,7 +31,7 @@ export function deletedClaimsInUse(situation: Situation): Problem | null {
 }
 
 /** Names the deleted claims that outlive their members' pods. The StatefulSet waits for them. */
-export function heldClaims({ observed: { claims, cluster }, pods, desired }: Situation): string | null {
+export function heldClaims({ observed: { claims, cluster }, pods, desired }: ClusterState): string | null {
   const names = claims
     .filter(({ ordinal, terminating }) => terminating && ordinal < desired && !pods.has(ordinal))
     .map(({ name }) => name);

@@ -2,7 +2,7 @@ import { MAX_MEMBERS } from "../../base/limits.ts";
 import { memberAddress, podName } from "../resource/names.ts";
 import { isLive, learnersOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";
-import { configuredAt, isInitialMember, type Situation } from "./situation.ts";
+import { configuredAt, isInitialMember, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait } from "./step.ts";
 import { type JoinStep, nextJoinStep } from "../../engine/membership/learner-promotion.ts";
 
@@ -11,28 +11,28 @@ import { type JoinStep, nextJoinStep } from "../../engine/membership/learner-pro
  * (rule 17, learner first). With `replaced`, it takes that voter's place. Null if there is nothing to do for it now.
  */
 export function joinStep(
-  situation: Situation,
+  clusterState: ClusterState,
   stable: ObservedConfiguration,
   ordinal: number,
   replaced: ConfiguredMember | null,
 ): Step | null {
-  const member = situation.members.get(ordinal);
+  const member = clusterState.members.get(ordinal);
   if (member === undefined) return null;
-  const { type } = stepOf(situation, stable, member);
+  const { type } = stepOf(clusterState, stable, member);
   if (type === "catchUp") return wait(`Waiting for ${member.name} to catch up with the leader.`);
   if (type === "promote") return promoteStep(stable, member, replaced);
   if (type !== "add" || !canJoin(stable, member)) return null;
   if (learnersOf(stable).length >= MAX_MEMBERS)
     return wait(`${member.name} cannot join yet: the cluster already has ${MAX_MEMBERS} learners, the maximum.`);
-  return act([addLearner(situation, stable, member)], `Adding ${member.name} as a learner.`);
+  return act([addLearner(clusterState, stable, member)], `Adding ${member.name} as a learner.`);
 }
 
-function stepOf(situation: Situation, stable: ObservedConfiguration, member: ObservedMember): JoinStep {
+function stepOf(clusterState: ClusterState, stable: ObservedConfiguration, member: ObservedMember): JoinStep {
   const { id, ordinal, cluster } = member;
-  const address = memberAddress(situation.observed.cluster, ordinal);
+  const address = memberAddress(clusterState.observed.cluster, ordinal);
   return nextJoinStep(
-    { id, name: podName(situation.name, ordinal), address, bootstrapped: cluster !== null },
-    configuredAt(situation, stable, ordinal).map((each) => ({ ...each, caughtUp: each.caughtUp && isLive(each) })),
+    { id, name: podName(clusterState.name, ordinal), address, bootstrapped: cluster !== null },
+    configuredAt(clusterState, stable, ordinal).map((each) => ({ ...each, caughtUp: each.caughtUp && isLive(each) })),
   );
 }
 
@@ -54,7 +54,7 @@ function promoteStep(stable: ObservedConfiguration, learner: ObservedMember, rep
 }
 
 function addLearner(
-  { observed: { cluster } }: Situation,
+  { observed: { cluster } }: ClusterState,
   { slot }: ObservedConfiguration,
   { ordinal, podUid, id: memberId }: ObservedMember,
 ) {
@@ -72,33 +72,33 @@ function addLearner(
  * Repeats an interrupted `addLearner`: the configuration lists the member, but the member never received its bootstrap
  * record.
  */
-export function retryInterruptedJoin(situation: Situation): Step | null {
-  const { stable, members, desired } = situation;
+export function retryInterruptedJoin(clusterState: ClusterState): Step | null {
+  const { stable, members, desired } = clusterState;
   if (stable === null) return null;
   const uninformed = [...members.values()].find(
     (member) =>
       member.ordinal < desired &&
-      stepOf(situation, stable, member).type === "add" &&
+      stepOf(clusterState, stable, member).type === "add" &&
       member.fence === null &&
-      !isInitialMember(situation, member.id) &&
+      !isInitialMember(clusterState, member.id) &&
       stable.members.some(({ id }) => id === member.id),
   );
   return uninformed === undefined
     ? null
-    : act([addLearner(situation, stable, uninformed)], `Repeating the interrupted join of ${uninformed.name}.`);
+    : act([addLearner(clusterState, stable, uninformed)], `Repeating the interrupted join of ${uninformed.name}.`);
 }
 
 /**
  * Removes a learner whose pod now runs a different member. The learner can never catch up, and it holds the name that
  * the new member needs.
  */
-export function removeStaleLearner(situation: Situation): Step | null {
-  const { stable, members } = situation;
+export function removeStaleLearner(clusterState: ClusterState): Step | null {
+  const { stable, members } = clusterState;
   if (stable === null) return null;
   for (const member of members.values()) {
-    const step = stepOf(situation, stable, member);
-    if (step.type !== "removeStale" || (member.cluster !== null && member.cluster !== situation.clusterId)) continue;
-    const name = podName(situation.name, member.ordinal);
+    const step = stepOf(clusterState, stable, member);
+    if (step.type !== "removeStale" || (member.cluster !== null && member.cluster !== clusterState.clusterId)) continue;
+    const name = podName(clusterState.name, member.ordinal);
     return act(
       [{ type: "removeMember", id: step.id, name, configuration: stable.slot }],
       `Removing the learner ${name} (${step.id}), because its pod now runs another member.`,

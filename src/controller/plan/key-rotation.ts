@@ -3,7 +3,7 @@ import type { Action } from "./actions.ts";
 import { podOrdinalOf } from "./configured-members.ts";
 import type { ObservedMember, ObservedSecret } from "./observed.ts";
 import { lackingCredentials } from "./security.ts";
-import { ordinalsBelow, type Situation } from "./situation.ts";
+import { ordinalsBelow, type ClusterState } from "./cluster-state.ts";
 import { type Step, wait, nameList } from "./step.ts";
 
 /** After this long, ask a kubelet again to mount the key: it may have read the old Secret, or have been offline. */
@@ -17,36 +17,36 @@ const POLL_OFTEN_MS = 120_000;
  * Manages the key that authorizes calls between members: creates it, rotates it on request, gets it mounted in every
  * pod, and drops the previous key once no member needs it.
  */
-export function planKeys(situation: Situation): readonly Action[] {
+export function planKeys(clusterState: ClusterState): readonly Action[] {
   const {
     secret,
     cluster: { spec },
-  } = situation.observed;
+  } = clusterState.observed;
   const requested = spec.security?.keyRotatedAt ?? null;
   if (secret === null) return [{ type: "createKey", rotatedAt: requested }];
-  return [...announceKey(situation, secret), ...changeKey(situation, secret, requested)];
+  return [...announceKey(clusterState, secret), ...changeKey(clusterState, secret, requested)];
 }
 
 function changeKey(
-  situation: Situation,
+  clusterState: ClusterState,
   { current, previous, rotatedAt }: ObservedSecret,
   requested: string | null,
 ): readonly Action[] {
-  if (previous !== null) return allUseKey(situation, current) ? [{ type: "dropPreviousKey" }] : [];
+  if (previous !== null) return allUseKey(clusterState, current) ? [{ type: "dropPreviousKey" }] : [];
   return requested !== null && requested !== rotatedAt ? [{ type: "rotateKey", rotatedAt: requested }] : [];
 }
 
 /** Asks the kubelet to refresh the Secret in each pod that has a stale copy. */
-function announceKey(situation: Situation, { current, madeMs }: ObservedSecret): readonly Action[] {
-  const { pods, members } = situation;
-  const { nowMs, credentials } = situation.observed;
+function announceKey(clusterState: ClusterState, { current, madeMs }: ObservedSecret): readonly Action[] {
+  const { pods, members } = clusterState;
+  const { nowMs, credentials } = clusterState.observed;
   // A member does not even report its status to a controller that has lost the old key.
   const silent = [...pods.values()].filter(
     ({ ordinal, ready }) => ready && !members.has(ordinal) && nowMs - madeMs < POLL_OFTEN_MS,
   );
   const files = Object.values(credentials.files).join("-");
   const lacking = new Map([
-    ...lackingCredentials(situation).map(({ ordinal }) => [ordinal, files] as const),
+    ...lackingCredentials(clusterState).map(({ ordinal }) => [ordinal, files] as const),
     ...[...lackingKey(members, current), ...silent].map(({ ordinal }) => [ordinal, current] as const),
   ]);
   return [...pods.values()].flatMap(({ ordinal, name, announced }) => {
@@ -60,7 +60,7 @@ function announceKey(situation: Situation, { current, madeMs }: ObservedSecret):
  * Members reject calls signed with a key that they have not read yet, unless the call can fall back on the previous
  * key.
  */
-export function awaitKey({ members, observed: { secret, nowMs }, name }: Situation): Step | null {
+export function awaitKey({ members, observed: { secret, nowMs }, name }: ClusterState): Step | null {
   const lacking = secret === null ? [] : lackingKey(members, secret.current);
   if (secret === null || lacking.length === 0) return null;
   const names = nameList(lacking);
@@ -75,7 +75,7 @@ export function awaitKey({ members, observed: { secret, nowMs }, name }: Situati
 /**
  * Members that do not use this key yet. Members that do not respond are left out: they read the key when they start.
  */
-function lackingKey(members: Situation["members"], key: string): readonly ObservedMember[] {
+function lackingKey(members: ClusterState["members"], key: string): readonly ObservedMember[] {
   return [...members.values()].filter(({ keys }) => keys[0] !== key);
 }
 
@@ -84,7 +84,7 @@ function lackingKey(members: Situation["members"], key: string): readonly Observ
  * key.
  */
 function allUseKey(
-  { observed: { pods, statefulSet }, name, desired, members, configuration }: Situation,
+  { observed: { pods, statefulSet }, name, desired, members, configuration }: ClusterState,
   key: string,
 ): boolean {
   const usesKey = (ordinal: number): boolean => members.get(ordinal)?.keys[0] === key;

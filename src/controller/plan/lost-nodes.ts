@@ -1,7 +1,7 @@
 import { claimName, podName } from "../resource/names.ts";
 import { isLive, podOrdinalOf } from "./configured-members.ts";
 import { canSpare, downMs, type Stranded, strandedMembers } from "./nodes.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { act, type Reason, type Step } from "./step.ts";
 import { keepsFork } from "./forks.ts";
 
@@ -9,18 +9,18 @@ import { keepsFork } from "./forks.ts";
  * With `spec.replaceAfterSeconds`, deletes the claim of a member whose node is gone. Its pod then starts elsewhere on
  * an empty volume, and `planReplacement` does the rest (rule 13, lost disk, new member).
  */
-export function abandonLostVolume(situation: Situation): Step | null {
-  const { name, pods, observed } = situation;
+export function abandonLostVolume(clusterState: ClusterState): Step | null {
+  const { name, pods, observed } = clusterState;
   const { replaceAfterSeconds } = observed.cluster.spec;
-  const stranded = strandedMembers(situation);
-  if (replaceAfterSeconds === undefined || mayBeReplacing(situation, stranded)) return null;
+  const stranded = strandedMembers(clusterState);
+  if (replaceAfterSeconds === undefined || mayBeReplacing(clusterState, stranded)) return null;
   const lost = stranded.find(
     ({ ordinal, reason }) =>
       reason === "gone" &&
       pods.get(ordinal)?.node === null &&
-      downMs(situation, ordinal) >= replaceAfterSeconds * 1_000 &&
-      !keepsFork(situation, ordinal) &&
-      canSpare(situation, ordinal),
+      downMs(clusterState, ordinal) >= replaceAfterSeconds * 1_000 &&
+      !keepsFork(clusterState, ordinal) &&
+      canSpare(clusterState, ordinal),
   );
   const claim = observed.claims.find(({ ordinal }) => ordinal === lost?.ordinal);
   if (lost === undefined || claim === undefined || claim.terminating) return null;
@@ -32,7 +32,7 @@ export function abandonLostVolume(situation: Situation): Step | null {
 }
 
 /** After the deletion of its claim, a voter is no longer stranded. It stays dead until its successor votes. */
-function mayBeReplacing({ configuration, name, desired }: Situation, stranded: readonly Stranded[]): boolean {
+function mayBeReplacing({ configuration, name, desired }: ClusterState, stranded: readonly Stranded[]): boolean {
   return (configuration?.members ?? []).some((member) => {
     const at = podOrdinalOf(name, member) ?? Infinity;
     return at < desired && !isLive(member) && stranded.every(({ ordinal }) => ordinal !== at);
@@ -40,14 +40,14 @@ function mayBeReplacing({ configuration, name, desired }: Situation, stranded: r
 }
 
 /** Names the node of each stranded member, and the next step. */
-export function nodeProblems(situation: Situation): readonly Reason[] {
-  return strandedMembers(situation).map((stranded) => ({
+export function nodeProblems(clusterState: ClusterState): readonly Reason[] {
+  return strandedMembers(clusterState).map((stranded) => ({
     reason: "NodeDown",
-    message: `${whatHappened(situation, stranded)} ${howToReplace(situation, stranded)}`,
+    message: `${whatHappened(clusterState, stranded)} ${howToReplace(clusterState, stranded)}`,
   }));
 }
 
-function whatHappened({ name }: Situation, { ordinal, node, reason }: Stranded): string {
+function whatHappened({ name }: ClusterState, { ordinal, node, reason }: Stranded): string {
   const pod = podName(name, ordinal);
   return {
     gone: `The node ${node} of ${pod} was deleted, and the pod has not started elsewhere.`,
@@ -57,11 +57,11 @@ function whatHappened({ name }: Situation, { ordinal, node, reason }: Stranded):
   }[reason];
 }
 
-function howToReplace(situation: Situation, { ordinal, node, reason }: Stranded): string {
-  const { cluster, nodes } = situation.observed;
+function howToReplace(clusterState: ClusterState, { ordinal, node, reason }: Stranded): string {
+  const { cluster, nodes } = clusterState.observed;
   const { name, namespace } = cluster.metadata;
-  if (keepsFork(situation, ordinal)) return "Keep its volume, because it holds one side of a fork.";
-  if (!canSpare(situation, ordinal)) return "Keep its volume, because the other members cannot replace it now.";
+  if (keepsFork(clusterState, ordinal)) return "Keep its volume, because it holds one side of a fork.";
+  if (!canSpare(clusterState, ordinal)) return "Keep its volume, because the other members cannot replace it now.";
   const first = reason === "gone" ? "" : `If the node will not return, run "kubectl delete node ${node}". `;
   const { replaceAfterSeconds: seconds } = cluster.spec;
   return seconds === undefined || nodes === null

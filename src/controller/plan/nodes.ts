@@ -2,7 +2,7 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, Observed } from "./observed.ts";
-import { byOrdinal, configuredAt, type Situation } from "./situation.ts";
+import { byOrdinal, configuredAt, type ClusterState } from "./cluster-state.ts";
 import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 
 /** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
@@ -22,22 +22,22 @@ export function nodeOf({ pods, claims }: Pick<Observed, "pods" | "claims">, ordi
 }
 
 /** Without a quorum, pods beyond the desired size count too. They hold up a stop, or a start with fewer members. */
-export function strandedMembers(situation: Situation): readonly Stranded[] {
-  const { observed, desired, stable } = situation;
+export function strandedMembers(clusterState: ClusterState): readonly Stranded[] {
+  const { observed, desired, stable } = clusterState;
   const pods = byOrdinal(observed.pods).filter(({ ordinal }) => ordinal < desired || stable === null);
   return pods.flatMap(({ ordinal }) => {
     const node = nodeOf(observed, ordinal);
-    const reason = node === null ? null : whyStranded(situation, ordinal, node);
+    const reason = node === null ? null : whyStranded(clusterState, ordinal, node);
     return node === null || reason === null ? [] : [{ ordinal, node, reason }];
   });
 }
 
-function whyStranded(situation: Situation, ordinal: number, name: string): Stranded["reason"] | null {
-  const { nodes, members } = situation.observed;
-  const pod = situation.pods.get(ordinal);
+function whyStranded(clusterState: ClusterState, ordinal: number, name: string): Stranded["reason"] | null {
+  const { nodes, members } = clusterState.observed;
+  const pod = clusterState.pods.get(ordinal);
   // Until the scheduler has given up, the volume may follow the pod to another node.
   if (pod === undefined || (pod.node === null && pod.waiting !== "Unschedulable")) return null;
-  const silent = members.every(({ podUid }) => podUid !== pod.uid) && downMs(situation, ordinal) >= SILENT_MS;
+  const silent = members.every(({ podUid }) => podUid !== pod.uid) && downMs(clusterState, ordinal) >= SILENT_MS;
   if (nodes === null) return silent && (pod.node === null || pod.running) ? "suspected" : null;
   const node = nodes.get(name);
   if (node === undefined) return "gone";
@@ -47,9 +47,9 @@ function whyStranded(situation: Situation, ordinal: number, name: string): Stran
 }
 
 /** How long the leaders have heard from no member of this pod, in milliseconds. 0 if that is unknown. */
-export function downMs(situation: Situation, ordinal: number): number {
-  const { configuration, observed } = situation;
-  const configured = configuration?.fromLeader === true ? configuredAt(situation, configuration, ordinal) : [];
+export function downMs(clusterState: ClusterState, ordinal: number): number {
+  const { configuration, observed } = clusterState;
+  const configured = configuration?.fromLeader === true ? configuredAt(clusterState, configuration, ordinal) : [];
   return configured.length === 0 ? 0 : Math.min(...configured.map((member) => silenceOf(observed, member)));
 }
 
@@ -60,12 +60,12 @@ function silenceOf({ cluster, nowMs }: Observed, member: ConfiguredMember): numb
 }
 
 /** Whether a majority of the voters is live and has the data without this pod, and no other volume is being deleted. */
-export function canSpare(situation: Situation, ordinal: number): boolean {
-  const { stable, name, observed } = situation;
+export function canSpare(clusterState: ClusterState, ordinal: number): boolean {
+  const { stable, name, observed } = clusterState;
   if (stable === null || observed.claims.some((claim) => claim.terminating && claim.ordinal !== ordinal)) return false;
   const voters = votersOf(stable);
   // A member may still work on a lost node, but Kubernetes is about to delete its pod.
-  const going = [{ ordinal }, ...strandedMembers(situation)].map((each) => podName(name, each.ordinal));
+  const going = [{ ordinal }, ...strandedMembers(clusterState)].map((each) => podName(name, each.ordinal));
   const others = voters.filter(
     (voter) => !going.includes(voter.name) && voter.live === true && voter.caughtUp === true,
   );

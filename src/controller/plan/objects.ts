@@ -8,7 +8,7 @@ import type { Action } from "./actions.ts";
 import { type Drift, driftOf, problemsOfDrift, appliedFingerprintOf } from "./drift.ts";
 import { needsFinishedJob, planRestore } from "./restore.ts";
 import { statefulSetReplicas } from "./replicas.ts";
-import { type Situation, ordinalsBelow, unreadyMs } from "./situation.ts";
+import { type ClusterState, ordinalsBelow, unreadyMs } from "./cluster-state.ts";
 import type { Problem, Reason } from "./step.ts";
 import { isGrowing } from "./volumes.ts";
 import { recordIn } from "../manifests/claim-metadata.ts";
@@ -36,27 +36,27 @@ const IMMUTABLE = ["serviceName", "podManagementPolicy", "selector", "volumeClai
 const WORKLOADS = ["StatefulSet", "Deployment", "Job"];
 
 /** Plans the changes that make the live objects match the desired ones. A `refused` spec reaches no workload. */
-export function planObjects(situation: Situation, refused: boolean): ObjectsPlan {
+export function planObjects(clusterState: ClusterState, refused: boolean): ObjectsPlan {
   const {
     observed: { cluster, assignsUsers, installation },
     name,
-  } = situation;
-  const claims = currentClaims(situation);
-  const restore = planRestore(situation);
-  const replicas = statefulSetReplicas(situation);
-  const archives = replicas > 0 && situation.clusterId !== null;
+  } = clusterState;
+  const claims = currentClaims(clusterState);
+  const restore = planRestore(clusterState);
+  const replicas = statefulSetReplicas(clusterState);
+  const archives = replicas > 0 && clusterState.clusterId !== null;
   const all = desiredObjects(cluster, replicas, { archives, claims, assignsUsers, installation });
   const desired = restore === null ? all : [...all.filter(({ kind }) => kind !== "StatefulSet"), restore.job];
   const comparisons = desired
     .filter(({ kind = "" }) => !refused || !WORKLOADS.includes(kind))
-    .map((object) => compareWithLive(situation, object));
+    .map((object) => compareWithLive(clusterState, object));
   // The leader ConfigMap is not applied here, but its name can be taken too.
   const keys = [...desired.map(objectKey), `ConfigMap/${namesOf(name).leaderConfigMap}`];
-  const states = keys.map((each) => stateOf(situation, each));
+  const states = keys.map((each) => stateOf(clusterState, each));
   const actions = [
     ...comparisons.flatMap(applyIfChanged),
-    ...deleteUnwanted(situation, desired),
-    ...(restore === null ? [] : applyClaim(situation, restore.claim)),
+    ...deleteUnwanted(clusterState, desired),
+    ...(restore === null ? [] : applyClaim(clusterState, restore.claim)),
   ];
   // `refusalsOf` reports the accounts.
   const taken = keys.filter((each, index) => states[index] === "taken" && !each.startsWith("ServiceAccount/"));
@@ -64,10 +64,12 @@ export function planObjects(situation: Situation, refused: boolean): ObjectsPlan
   const set = desired.find((object) => objectKey(object) === key);
   const statefulSetUsable =
     set !== undefined &&
-    stateOf(situation, key) === "ours" &&
+    stateOf(clusterState, key) === "ours" &&
     !actions.some(({ type }) => type === "recreateStatefulSet");
   return {
-    actions: statefulSetUsable ? [...actions, ...retryPodCreation(situation), ...retryScheduling(situation)] : actions,
+    actions: statefulSetUsable
+      ? [...actions, ...retryPodCreation(clusterState), ...retryScheduling(clusterState)]
+      : actions,
     statefulSetUsable,
     templateUnchanged:
       statefulSetUsable &&
@@ -104,9 +106,9 @@ interface Comparison {
   readonly drift: Drift | null;
 }
 
-function compareWithLive(situation: Situation, desired: KubernetesObject): Comparison {
-  const state = stateOf(situation, objectKey(desired));
-  const live = state === "ours" ? (situation.observed.objects.get(objectKey(desired)) ?? null) : null;
+function compareWithLive(clusterState: ClusterState, desired: KubernetesObject): Comparison {
+  const state = stateOf(clusterState, objectKey(desired));
+  const live = state === "ours" ? (clusterState.observed.objects.get(objectKey(desired)) ?? null) : null;
   return { desired, state, live, drift: live === null ? null : driftOf(desired, live) };
 }
 
@@ -135,12 +137,12 @@ function isImmutable({ steps: [first, second] }: Difference): boolean {
  * expanded first. If the storage class does not allow expansion, all other StatefulSet changes still go through with
  * the current volumes.
  */
-function currentClaims(situation: Situation): V1PersistentVolumeClaim[] | undefined {
-  const live = situation.observed.objects.get(`StatefulSet/${namesOf(situation.name).statefulSet}`);
+function currentClaims(clusterState: ClusterState): V1PersistentVolumeClaim[] | undefined {
+  const live = clusterState.observed.objects.get(`StatefulSet/${namesOf(clusterState.name).statefulSet}`);
   const claims = (live as V1StatefulSet | undefined)?.spec?.volumeClaimTemplates;
   const size = claims?.[0]?.spec?.resources?.requests?.["storage"];
-  const grown = sameQuantity(size, situation.observed.cluster.spec.storage.size);
-  return isGrowing(situation) && !grown ? claims : undefined;
+  const grown = sameQuantity(size, clusterState.observed.cluster.spec.storage.size);
+  return isGrowing(clusterState) && !grown ? claims : undefined;
 }
 
 function recreate(desired: V1StatefulSet, live: V1StatefulSet | null): Action[] {
@@ -162,8 +164,8 @@ function recreate(desired: V1StatefulSet, live: V1StatefulSet | null): Action[] 
  * Deletes the cluster's disruption budget, network policies and archiver when they are no longer wanted. Objects with
  * the same names but other owners are left alone.
  */
-function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject[]): Action[] {
-  const { podDisruptionBudget, networkPolicy, backupNetworkPolicy, archiver, restoreJob } = namesOf(situation.name);
+function deleteUnwanted(clusterState: ClusterState, desired: readonly KubernetesObject[]): Action[] {
+  const { podDisruptionBudget, networkPolicy, backupNetworkPolicy, archiver, restoreJob } = namesOf(clusterState.name);
   const wanted = new Set(desired.map(objectKey));
   return [
     `PodDisruptionBudget/${podDisruptionBudget}`,
@@ -171,12 +173,12 @@ function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject
     `NetworkPolicy/${backupNetworkPolicy}`,
     `Deployment/${archiver}`,
     // A job that keeps trying must not reach a volume that is now in other use.
-    ...(needsFinishedJob(situation.observed) ? [] : [`Job/${restoreJob}`]),
+    ...(needsFinishedJob(clusterState.observed) ? [] : [`Job/${restoreJob}`]),
   ]
     .filter((key) => !wanted.has(key))
     .flatMap((key) => {
-      const live = situation.observed.objects.get(key);
-      return live !== undefined && controllerOf(live)?.uid === situation.observed.cluster.metadata.uid
+      const live = clusterState.observed.objects.get(key);
+      return live !== undefined && controllerOf(live)?.uid === clusterState.observed.cluster.metadata.uid
         ? deletionOf(live)
         : [];
     });
@@ -190,11 +192,11 @@ function deletionOf({ kind, apiVersion, metadata }: KubernetesObject): Action[] 
 }
 
 /** The claim has no owner and is never changed here, so it only matters whether it exists. */
-function applyClaim({ observed }: Situation, claim: KubernetesObject): Action[] {
+function applyClaim({ observed }: ClusterState, claim: KubernetesObject): Action[] {
   return observed.claims.some(({ name }) => name === claim.metadata?.name) ? [] : [{ type: "apply", object: claim }];
 }
 
-function stateOf({ observed: { cluster, objects } }: Situation, key: string): ObjectState {
+function stateOf({ observed: { cluster, objects } }: ClusterState, key: string): ObjectState {
   const live = objects.get(key);
   if (live === undefined) return "absent";
   if (live.metadata?.deletionTimestamp !== undefined) return "terminating";
@@ -213,7 +215,7 @@ const RECREATE_MS = 10_000;
  * does not notice when the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an annotation.
  * Kubernetes does not notice either when the claim of a pending pod is deleted.
  */
-function retryPodCreation({ observed, pods, name }: Situation): readonly Action[] {
+function retryPodCreation({ observed, pods, name }: ClusterState): readonly Action[] {
   const { nowMs, statefulSet, objects, claims } = observed;
   if (
     statefulSet === null ||
@@ -240,7 +242,7 @@ const RESCHEDULE_MS = 10_000;
  * reads. If the retry runs first, it fails, and the next one is five minutes later. Any change to the claim triggers an
  * immediate retry, so this sets an annotation.
  */
-function retryScheduling({ observed: { nowMs, claims }, pods }: Situation): readonly Action[] {
+function retryScheduling({ observed: { nowMs, claims }, pods }: ClusterState): readonly Action[] {
   return claims
     .filter(({ ordinal, bound, schedulingRetriedMs }) => {
       const pod = pods.get(ordinal);

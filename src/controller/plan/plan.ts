@@ -20,7 +20,7 @@ import { planRollout } from "./rollout.ts";
 import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
 import { planSharedConnect } from "./share-connect.ts";
-import { isRecordLeftOver, ordinalsBelow, type Situation, situationOf } from "./situation.ts";
+import { isRecordLeftOver, ordinalsBelow, type ClusterState, clusterStateOf } from "./cluster-state.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
@@ -37,7 +37,7 @@ const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
  * The parts of the plan that change members, in priority order. The first one with an action wins; parts that only wait
  * do not block the later ones.
  */
-const PARTS: readonly ((situation: Situation) => Step | null)[] = [
+const PARTS: readonly ((clusterState: ClusterState) => Step | null)[] = [
   planBootstrap,
   confirmBootstrap,
   remountVolume,
@@ -66,17 +66,17 @@ export function plan(observed: Observed): Plan {
   const { cluster } = observed;
   // Kubernetes deletes the objects together with their owner.
   if (cluster.metadata.deletionTimestamp !== undefined) return NOTHING;
-  const situation = situationOf(observed);
-  const own = planCluster(situation);
+  const clusterState = clusterStateOf(observed);
+  const own = planCluster(clusterState);
   const paused = cluster.spec.paused === true;
   // Neither of these is part of a roll-out, so the conditions and the time of the next pass ignore them.
   const shared = paused ? NOTHING : planSharedConnect(observed);
-  const addresses = paused ? [] : sendPeerAddresses(situation);
+  const addresses = paused ? [] : sendPeerAddresses(clusterState);
   return {
     actions: [...addresses, ...shared.actions, ...own.actions].filter(
       (each) => remainingBackOffMs(each, observed) === 0,
     ),
-    notices: [...adoptedCluster(situation), ...own.notices, ...adoptedVolumes(observed), ...shared.notices],
+    notices: [...adoptedCluster(clusterState), ...own.notices, ...adoptedVolumes(observed), ...shared.notices],
     status: own.status,
     leader: leadershipOf(observed),
     againMs:
@@ -84,22 +84,22 @@ export function plan(observed: Observed): Plan {
   };
 }
 
-function planCluster(situation: Situation): Plan {
-  const { observed, desired } = situation;
-  if (observed.cluster.spec.paused === true || observed.unusable.length > 0) return reportOnly(situation);
+function planCluster(clusterState: ClusterState): Plan {
+  const { observed, desired } = clusterState;
+  if (observed.cluster.spec.paused === true || observed.unusable.length > 0) return reportOnly(clusterState);
   const refused = refusalsOf(observed).length > 0;
   // A running cluster still needs repairs and credentials. But it cannot start or scale without its StatefulSet.
-  if (refused && observed.statefulSet?.replicas !== desired) return reportOnly(situation);
-  return startOver(situation) ?? planAll(situation, refused);
+  if (refused && observed.statefulSet?.replicas !== desired) return reportOnly(clusterState);
+  return startOver(clusterState) ?? planAll(clusterState, refused);
 }
 
-function reportOnly(situation: Situation): Plan {
-  const problems = problemsOf(situation);
+function reportOnly(clusterState: ClusterState): Plan {
+  const problems = problemsOf(clusterState);
   return {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
-    actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
-    notices: warnings(situation.observed, problems),
-    status: planStatus(situation, { progress: BLOCKED, problems }),
+    actions: [...planProtection(clusterState), ...planOwners(clusterState), ...planLeaderLabel(clusterState)],
+    notices: warnings(clusterState.observed, problems),
+    status: planStatus(clusterState, { progress: BLOCKED, problems }),
     againMs: null,
   };
 }
@@ -120,9 +120,9 @@ function leadershipOf({ configuration, nowMs }: Observed): Leadership | null {
 }
 
 /** Deletes the bootstrap record of an earlier PaxosCluster once its volumes are gone, before anything is created. */
-function startOver(situation: Situation): Plan | null {
-  const { bootstrap, claims, pods } = situation.observed;
-  if (bootstrap === null || !isRecordLeftOver(situation.observed)) return null;
+function startOver(clusterState: ClusterState): Plan | null {
+  const { bootstrap, claims, pods } = clusterState.observed;
+  if (bootstrap === null || !isRecordLeftOver(clusterState.observed)) return null;
   const isGone = claims.length === 0 && pods.length === 0;
   const message = isGone
     ? "No volume of the previous cluster is left. Creating a new cluster."
@@ -130,43 +130,48 @@ function startOver(situation: Situation): Plan | null {
   return {
     actions: isGone ? [{ type: "deleteBootstrap", uid: bootstrap.uid }] : [],
     notices: [],
-    status: planStatus(situation, { progress: inProgress(message), problems: [] }),
+    status: planStatus(clusterState, { progress: inProgress(message), problems: [] }),
     againMs: AWAIT_MS,
   };
 }
 
 /** Stops Argo CD from deleting objects that outlive the PaxosCluster. */
-function planProtection({ observed }: Situation): readonly Action[] {
+function planProtection({ observed }: ClusterState): readonly Action[] {
   return observed.exposed.map((claim) => ({ type: "protect", ...claim }));
 }
 
-function planAll(situation: Situation, refused: boolean): Plan {
-  const objects = planObjects(situation, refused);
-  const keys = planKeys(situation);
-  const steps = stepsOf(situation, objects);
+function planAll(clusterState: ClusterState, refused: boolean): Plan {
+  const objects = planObjects(clusterState, refused);
+  const keys = planKeys(clusterState);
+  const steps = stepsOf(clusterState, objects);
   const step = steps.find(({ actions }) => actions.length > 0) ?? null;
-  const volumes = objects.statefulSetUsable ? planVolumes(situation) : [];
+  const volumes = objects.statefulSetUsable ? planVolumes(clusterState) : [];
   const upkeep = [
-    ...planCredentials(situation),
-    ...planProtection(situation),
+    ...planCredentials(clusterState),
+    ...planProtection(clusterState),
     ...objects.actions,
     ...keys,
-    ...forgetOldCluster(situation.observed),
-    ...restoreBootstrap(situation),
+    ...forgetOldCluster(clusterState.observed),
+    ...restoreBootstrap(clusterState),
   ];
-  const actions: readonly Action[] = [...upkeep, ...planLeaderLabel(situation), ...(step?.actions ?? []), ...volumes];
-  const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(situation)];
+  const actions: readonly Action[] = [
+    ...upkeep,
+    ...planLeaderLabel(clusterState),
+    ...(step?.actions ?? []),
+    ...volumes,
+  ];
+  const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(clusterState)];
   const progress =
-    recovering(situation.observed) ??
+    recovering(clusterState.observed) ??
     step?.progress ??
     steps.find((waiting) => waiting.progress !== null)?.progress ??
-    upkeepReason(situation, objects, actions) ??
+    upkeepReason(clusterState, objects, actions) ??
     (refused || objects.problems.some(({ stalls }) => stalls) ? BLOCKED : null);
-  const { observed } = situation;
+  const { observed } = clusterState;
   return {
     actions,
     notices: warnings(observed, [...problems, ...observed.credentials.problems]),
-    status: planStatus(situation, { progress, problems, applying: isApplying(observed, objects) }),
+    status: planStatus(clusterState, { progress, problems, applying: isApplying(observed, objects) }),
     againMs: soonest(observed, steps, actions, objects),
   };
 }
@@ -181,20 +186,20 @@ function isApplying({ statefulSet, rejection }: Observed, { actions, awaited }: 
  * The steps up to the first one with an action. Without pods, or without the key that authorizes calls to members, no
  * step is possible.
  */
-function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }: ObjectsPlan): readonly Step[] {
-  if (!statefulSetUsable || situation.observed.statefulSet === null) return [];
+function stepsOf(clusterState: ClusterState, { statefulSetUsable, templateUnchanged }: ObjectsPlan): readonly Step[] {
+  if (!statefulSetUsable || clusterState.observed.statefulSet === null) return [];
   // A stop needs no step. The StatefulSet removes the pods, and no member leaves the configuration. To Paxos, that is a
   // crash of all members, so it is safe at any moment.
-  if (situation.desired === 0) return [];
-  const usesDeletedClaim = podsWithDeletedClaims(situation).length > 0;
+  if (clusterState.desired === 0) return [];
+  const usesDeletedClaim = podsWithDeletedClaims(clusterState).length > 0;
   const steps: Step[] = [];
   const rollout = templateUnchanged ? [planRollout] : [];
   const members =
-    situation.observed.secret === null
+    clusterState.observed.secret === null
       ? []
       : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, forgetArchive, awaitReadyPods];
   for (const part of [...(templateUnchanged ? [replaceOutdatedPod] : []), ...members]) {
-    const step = usesDeletedClaim && DELETING_PODS.has(part) ? null : part(situation);
+    const step = usesDeletedClaim && DELETING_PODS.has(part) ? null : part(clusterState);
     if (step !== null) steps.push(step);
     if (step !== null && step.actions.length > 0) break;
   }
@@ -202,7 +207,7 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
 }
 
 /** Membership changes need a leader, and one change must be done before the next begins (rule 16a, change done). */
-function awaitStableConfiguration({ clusterId, configuration, stable }: Situation): Step | null {
+function awaitStableConfiguration({ clusterId, configuration, stable }: ClusterState): Step | null {
   if (clusterId === null || stable !== null) return null;
   if (configuration?.fromLeader !== true) return wait("Waiting for the members to elect a leader.");
   return wait("Waiting for the last membership change to complete, which needs a majority of the members.");
@@ -212,7 +217,7 @@ function awaitStableConfiguration({ clusterId, configuration, stable }: Situatio
  * Reports the cluster as Reconciling until all its pods are ready, whoever replaced them. A ready pod is one whose
  * member has caught up. Kubernetes reports pod changes, so frequent polling is not needed.
  */
-function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
+function awaitReadyPods({ name, desired, pods }: ClusterState): Step | null {
   const unready = ordinalsBelow(desired)
     .filter((ordinal) => pods.get(ordinal)?.ready !== true)
     .map((ordinal) => podName(name, ordinal));
@@ -221,7 +226,7 @@ function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
 }
 
 /** Sets the label by which the leader's Service selects its pod. While no leader is known, the label stays as it is. */
-function planLeaderLabel({ configuration, pods }: Situation): readonly Action[] {
+function planLeaderLabel({ configuration, pods }: ClusterState): readonly Action[] {
   const leader = configuration?.fromLeader === true ? configuration.leader : null;
   if (leader === null) return [];
   return [...pods.values()]
@@ -230,7 +235,7 @@ function planLeaderLabel({ configuration, pods }: Situation): readonly Action[] 
 }
 
 function upkeepReason(
-  { observed }: Situation,
+  { observed }: ClusterState,
   { awaited, restoring }: ObjectsPlan,
   actions: readonly Action[],
 ): Reason | null {

@@ -19,9 +19,9 @@ import {
   isForeign,
   isInitialMember,
   ordinalsBelow,
-  type Situation,
+  type ClusterState,
   unreadyMs,
-} from "./situation.ts";
+} from "./cluster-state.ts";
 import { type Problem, nameList } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
 import { removeCommand, startAfresh, withVolumeCure } from "./volume-advice.ts";
@@ -53,35 +53,35 @@ const FAILED = new Set([
 ]);
 
 /** Problems that need human intervention, most serious first. */
-export function problemsOf(situation: Situation): readonly Problem[] {
+export function problemsOf(clusterState: ClusterState): readonly Problem[] {
   return [
-    deletedClaimsInUse(situation),
-    forkedLog(situation),
-    ...unusableObjects(situation),
-    ...refusalsOf(situation.observed),
-    lostCluster(situation),
-    ...foreignVolumes(situation),
+    deletedClaimsInUse(clusterState),
+    forkedLog(clusterState),
+    ...unusableObjects(clusterState),
+    ...refusalsOf(clusterState.observed),
+    lostCluster(clusterState),
+    ...foreignVolumes(clusterState),
     // The CRD needs its reason VolumesCannotGrow for a rollback, so no failing pod may hide it.
-    rejectedObject(situation),
-    ...nodeProblems(situation),
-    ...failingMembers(situation),
-    ...missingPods(situation),
-    ...failingPods(situation),
-    invalidRules(situation),
-    skippedRestore(situation),
-    ...unmetFields(situation.observed),
-    ...repeatedWrites(situation.observed),
-    heldBackVolumes(situation),
-    throttledMembers(situation),
+    rejectedObject(clusterState),
+    ...nodeProblems(clusterState),
+    ...failingMembers(clusterState),
+    ...missingPods(clusterState),
+    ...failingPods(clusterState),
+    invalidRules(clusterState),
+    skippedRestore(clusterState),
+    ...unmetFields(clusterState.observed),
+    ...repeatedWrites(clusterState.observed),
+    heldBackVolumes(clusterState),
+    throttledMembers(clusterState),
   ].filter((problem) => problem !== null);
 }
 
 /** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
-function unusableObjects({ observed }: Situation): readonly Problem[] {
+function unusableObjects({ observed }: ClusterState): readonly Problem[] {
   return observed.unusable.map((message) => ({ reason: "Blocked", message, stalls: true }));
 }
 
-function invalidRules({ observed }: Situation): Problem | null {
+function invalidRules({ observed }: ClusterState): Problem | null {
   const faults = (observed.cluster.spec.security?.access ?? []).map(faultOf);
   const index = faults.findIndex((fault) => fault !== null);
   if (index < 0) return null;
@@ -93,30 +93,38 @@ function invalidRules({ observed }: Situation): Problem | null {
  * Skipped while an object is unusable: without a readable bootstrap record, members that are still waiting for it would
  * appear to have lost their data.
  */
-function lostCluster(situation: Situation): Problem | null {
-  if (situation.observed.unusable.length > 0) return null;
-  return allVolumesLost(situation) ?? majorityLost(situation) ?? restoredVolumes(situation) ?? noLeader(situation);
+function lostCluster(clusterState: ClusterState): Problem | null {
+  if (clusterState.observed.unusable.length > 0) return null;
+  return (
+    allVolumesLost(clusterState) ??
+    majorityLost(clusterState) ??
+    restoredVolumes(clusterState) ??
+    noLeader(clusterState)
+  );
 }
 
 /**
  * The cluster was bootstrapped, but every member is empty. Bootstrapping again would silently discard all acknowledged
  * writes.
  */
-function allVolumesLost(situation: Situation): Problem | null {
+function allVolumesLost(clusterState: ClusterState): Problem | null {
   const {
     observed: { statefulSet, cluster, bootstrap },
     clusterId,
     desired,
     members,
-  } = situation;
+  } = clusterState;
   if (clusterId === null) return null;
-  const count = Math.max(desired, statefulSet?.replicas ?? 0, claimedOrdinals(situation));
+  const count = Math.max(desired, statefulSet?.replicas ?? 0, claimedOrdinals(clusterState));
   const lost = ordinalsBelow(count).every((ordinal) => {
     const member = members.get(ordinal);
     // A volume that a scale-down has retained never votes again, so it must not hide the loss.
     if ((ordinal >= desired || bootstrap === null) && member?.role === "removed") return true;
     return (
-      member !== undefined && member.cluster === null && member.fence === null && !isInitialMember(situation, member.id)
+      member !== undefined &&
+      member.cluster === null &&
+      member.fence === null &&
+      !isInitialMember(clusterState, member.id)
     );
   });
   const isLeftOver = bootstrap === null && [...members.values()].some(({ role }) => role === "removed");
@@ -134,7 +142,7 @@ function allVolumesLost(situation: Situation): Problem | null {
  * The pods of a majority of the voters run on new, empty volumes, so the remaining voters can never form a quorum
  * again.
  */
-function majorityLost({ configuration, members, name, observed }: Situation): Problem | null {
+function majorityLost({ configuration, members, name, observed }: ClusterState): Problem | null {
   if (configuration === null || configuration.fromLeader) return null;
   const voters = votersOf(configuration);
   const lost = voters.filter((voter) => {
@@ -162,8 +170,8 @@ function majorityLost({ configuration, members, name, observed }: Situation): Pr
  * A majority of the voters are running and responding to the controller, but have not elected a leader. Either they
  * cannot reach each other or they are too slow.
  */
-function noLeader(situation: Situation): Problem | null {
-  const { configuration, members, observed } = situation;
+function noLeader(clusterState: ClusterState): Problem | null {
+  const { configuration, members, observed } = clusterState;
   if (configuration === null || configuration.fromLeader || unreadyMs(observed) < LEADERLESS_MS) return null;
   const voters = votersOf(configuration);
   const present = voters.filter((voter) =>
@@ -180,9 +188,9 @@ function noLeader(situation: Situation): Problem | null {
   };
 }
 
-function foreignVolumes(situation: Situation): readonly Problem[] {
-  const { members, clusterId } = situation;
-  const kubectl = `kubectl -n ${situation.observed.cluster.metadata.namespace}`;
+function foreignVolumes(clusterState: ClusterState): readonly Problem[] {
+  const { members, clusterId } = clusterState;
+  const kubectl = `kubectl -n ${clusterState.observed.cluster.metadata.namespace}`;
   const empty = (pod: string): string =>
     `"${kubectl} exec ${pod} -- ${removeCommand(DATA_DIR)} && ${kubectl} delete pod ${pod}"`;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
@@ -199,20 +207,20 @@ function foreignVolumes(situation: Situation): readonly Problem[] {
           },
         ];
   }
-  const foreign = [...members.values()].filter((member) => isForeign(situation, member));
+  const foreign = [...members.values()].filter((member) => isForeign(clusterState, member));
   return foreign.map(({ name, cluster, origin }) => ({
     reason: "ForeignVolume",
     stalls: true,
     message: origin?.ancestors.some((ancestor) => ancestor.cluster === clusterId)
       ? `An unfinished recovery has left the new cluster ${cluster} on the volume of ${name}. Keep that volume. ` +
-        `Set spec.replicas to 0, and run ${recoverCommand(situation.observed.cluster)}.`
+        `Set spec.replicas to 0, and run ${recoverCommand(clusterState.observed.cluster)}.`
       : `The volume of ${name} belongs to another cluster (${cluster}, not ${clusterId}), so it is not used. ` +
         `Restore the right volume, or empty this one with ${empty(name)}.`,
   }));
 }
 
 /** The message contains no measurements, because every change to it causes a status write. */
-function throttledMembers({ members }: Situation): Problem | null {
+function throttledMembers({ members }: ClusterState): Problem | null {
   const throttled = [...members.values()]
     .filter(({ cpuThrottled }) => cpuThrottled > THROTTLED)
     .map(({ name }) => name);
@@ -227,7 +235,7 @@ function throttledMembers({ members }: Situation): Problem | null {
 }
 
 /** The controller does not restart these members: a restart would not bring a disk back. */
-function failingMembers({ members }: Situation): readonly Problem[] {
+function failingMembers({ members }: ClusterState): readonly Problem[] {
   return [...members.values()].flatMap(({ name, health, fence }) => {
     if (fence === null ? health.live : fence.kind === "forked") return [];
     const next =
@@ -243,11 +251,11 @@ function failingMembers({ members }: Situation): readonly Problem[] {
 }
 
 /** An object that the API server rejected, for example because a resource limit is below the request. */
-function rejectedObject(situation: Situation): Problem | null {
-  const { rejection } = situation.observed;
+function rejectedObject(clusterState: ClusterState): Problem | null {
+  const { rejection } = clusterState.observed;
   if (rejection === null) return null;
   const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection.message)}`;
-  if (!isGrowing(situation)) return { reason: "SpecRefused", message, stalls: rejection.permanent };
+  if (!isGrowing(clusterState)) return { reason: "SpecRefused", message, stalls: rejection.permanent };
   return {
     // The CRD accepts a smaller size only while a condition has this reason.
     reason: "VolumesCannotGrow",
@@ -262,43 +270,43 @@ function rejectedObject(situation: Situation): Problem | null {
  * Pods that could not be created. The cause is a quota, an admission webhook or a priority class; only the
  * StatefulSet's events say which.
  */
-function missingPods(situation: Situation): readonly Problem[] {
+function missingPods(clusterState: ClusterState): readonly Problem[] {
   const {
     observed: { statefulSet },
     desired,
     pods,
     name,
-  } = situation;
+  } = clusterState;
   const missing = ordinalsBelow(Math.min(desired, statefulSet?.replicas ?? 0))
     .filter((ordinal) => !pods.has(ordinal))
     .map((ordinal) => podName(name, ordinal));
-  if (missing.length === 0 || unreadyMs(situation.observed) < UNSTARTED_MS) return [];
+  if (missing.length === 0 || unreadyMs(clusterState.observed) < UNSTARTED_MS) return [];
   const set = namesOf(name).statefulSet;
-  const [held, report] = [heldClaims(situation), situation.observed.reports.get(`StatefulSet/${set}`)];
+  const [held, report] = [heldClaims(clusterState), clusterState.observed.reports.get(`StatefulSet/${set}`)];
   const why = held ?? report?.note ?? `The events in "kubectl describe statefulset ${set}" say why.`;
   const message = `Kubernetes has not created ${missing.join(", ")}. ${asSentence(why)}`;
   return [{ reason: "PodFailing", message, onlySlow: held === null && report?.failed !== true }];
 }
 
-function failingPods(situation: Situation): readonly Problem[] {
-  const { nowMs, statefulSet, pods } = situation.observed;
-  const stranded = new Set(strandedMembers(situation).map(({ ordinal }) => ordinal));
+function failingPods(clusterState: ClusterState): readonly Problem[] {
+  const { nowMs, statefulSet, pods } = clusterState.observed;
+  const stranded = new Set(strandedMembers(clusterState).map(({ ordinal }) => ordinal));
   const failing = byOrdinal(pods)
-    .filter(({ ordinal, terminating }) => ordinal < situation.desired && !terminating && !stranded.has(ordinal))
+    .filter(({ ordinal, terminating }) => ordinal < clusterState.desired && !terminating && !stranded.has(ordinal))
     .flatMap((pod) => {
-      const why = failure(situation, pod, nowMs);
+      const why = failure(clusterState, pod, nowMs);
       const stopped =
         statefulSet?.specObserved === true &&
         pod.revision === statefulSet.updateRevision &&
         pods.some(({ revision }) => revision !== pod.revision);
       const rollout = stopped ? " The rolling update stopped here. The other members keep their old version." : "";
-      return why === null ? [] : [{ pod, text: `(${why}). ${explainFailure(situation, pod)}${rollout}` }];
+      return why === null ? [] : [{ pod, text: `(${why}). ${explainFailure(clusterState, pod)}${rollout}` }];
     });
   // Group the pods, because they often fail for the same reason.
   return [...Map.groupBy(failing, ({ text }) => text)].map(([text, same]) => ({
     reason: "PodFailing",
     message: `Waiting for ${same.map(({ pod }) => pod.name).join(", ")} ${text}`,
-    onlySlow: !same.some(({ pod }) => hasFailed(situation, pod)),
+    onlySlow: !same.some(({ pod }) => hasFailed(clusterState, pod)),
     stalls: same.some(({ pod }) => pod.revision === statefulSet?.updateRevision && cannotRun(pod)),
   }));
 }
@@ -312,14 +320,14 @@ function cannotRun(pod: ObservedPod): boolean {
 }
 
 /** Whether the kubelet, the scheduler or the volume's provisioner has reported a failure. */
-function hasFailed({ observed: { reports }, name }: Situation, pod: ObservedPod): boolean {
+function hasFailed({ observed: { reports }, name }: ClusterState, pod: ObservedPod): boolean {
   const subjects = [`Pod/${pod.name}`, `PersistentVolumeClaim/${claimName(name, pod.ordinal)}`];
   if (FAILED.has(pod.waiting ?? "") || subjects.some((subject) => reports.get(subject)?.failed)) return true;
   return pod.explanation !== null && !pod.unscheduledForVolume && pod.waiting !== "SchedulingGated";
 }
 
 function failure(
-  situation: Situation,
+  clusterState: ClusterState,
   { ordinal, running, ready, waiting, createdMs }: ObservedPod,
   nowMs: number,
 ): string | null {
@@ -329,10 +337,10 @@ function failure(
   if (ready || nowMs - createdMs < (running ? SLOW_MS : UNSTARTED_MS)) return null;
   if (!running) return `not started: ${waiting ?? "it may not be scheduled"}`;
   // An old pod is unready for a moment whenever its peers restart together.
-  if (unreadyMs(situation.observed) < LEADERLESS_MS) return null;
-  const { configuration } = situation;
+  if (unreadyMs(clusterState.observed) < LEADERLESS_MS) return null;
+  const { configuration } = clusterState;
   const votes =
-    configuration === null || configuredAt(situation, configuration, ordinal).some(({ role }) => role === "voter");
+    configuration === null || configuredAt(clusterState, configuration, ordinal).some(({ role }) => role === "voter");
   return votes ? "running but not ready" : null;
 }
 
@@ -340,7 +348,7 @@ function failure(
  * Why a pod fails, in one or two sentences: as the scheduler, the kubelet, the volume's provisioner or the crashed
  * member reports it. If there is no report, says where to look.
  */
-function explainFailure({ observed: { reports, cluster } }: Situation, pod: ObservedPod): string {
+function explainFailure({ observed: { reports, cluster } }: ClusterState, pod: ObservedPod): string {
   const { name, ordinal, image, waiting, explanation } = pod;
   if (waiting !== null && WITHOUT_IMAGE.has(waiting)) return missingImage(image);
   const claim = claimName(cluster.metadata.name, ordinal);

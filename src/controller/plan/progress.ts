@@ -1,6 +1,6 @@
 // The conditions Reconciling and Stalled, by which Helm 4 and Flux follow a roll-out. They are those of kstatus:
 // https://github.com/kubernetes-sigs/cli-utils/tree/master/pkg/kstatus
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { inProgress, nameList, type Problem, type Reason, type Verdict } from "./step.ts";
 
 /** The results of a plan that the conditions report. */
@@ -24,26 +24,26 @@ const ROLLED_OUT: Verdict = {
  * a complete roll-out.
  */
 export function progressOf(
-  situation: Situation,
+  clusterState: ClusterState,
   { progress, problems, applying = false }: Findings,
   ready: Verdict | null,
 ): Partial<Record<"Reconciling" | "Stalled", Verdict>> {
-  const { paused, replicas } = situation.observed.cluster.spec;
+  const { paused, replicas } = clusterState.observed.cluster.spec;
   if (paused === true) return {};
   const stall = applying ? undefined : problems.find(({ stalls }) => stalls);
   if (replicas === 0) {
-    const isRefused = stall !== undefined && (situation.observed.statefulSet?.replicas ?? 0) > 0;
+    const isRefused = stall !== undefined && (clusterState.observed.statefulSet?.replicas ?? 0) > 0;
     return isRefused ? { Stalled: { status: "True", ...stall } } : {};
   }
   const unfinished =
-    progress ?? outdatedPods(situation) ?? (ready?.status === "False" ? inProgress(ready.message) : null);
+    progress ?? outdatedPods(clusterState) ?? (ready?.status === "False" ? inProgress(ready.message) : null);
   if (unfinished === null) return { Reconciling: ROLLED_OUT };
   return stall === undefined
     ? { Reconciling: { status: "True", ...unfinished } }
     : { Stalled: { status: "True", ...stall } };
 }
 
-function outdatedPods({ observed: { pods, statefulSet } }: Situation): Reason | null {
+function outdatedPods({ observed: { pods, statefulSet } }: ClusterState): Reason | null {
   const outdated = pods.filter(({ revision }) => revision !== statefulSet?.updateRevision);
   return outdated.length === 0 ? null : inProgress(`These pods still run an earlier spec: ${nameList(outdated)}.`);
 }

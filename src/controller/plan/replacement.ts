@@ -1,7 +1,7 @@
 import { isLive, podOrdinalOf, votersOf } from "./configured-members.ts";
 import { joinStep } from "./joining.ts";
 import type { ConfiguredMember, ObservedConfiguration } from "./observed.ts";
-import { configuredAt, isForeign, type Situation } from "./situation.ts";
+import { configuredAt, isForeign, type ClusterState } from "./cluster-state.ts";
 import { type Step, wait } from "./step.ts";
 
 interface LostVoter {
@@ -16,10 +16,10 @@ interface LostVoter {
  * majority is never harder to reach than before. Only one replacement runs at a time, and one in progress takes
  * priority.
  */
-export function planReplacement(situation: Situation): Step | null {
-  const { stable } = situation;
+export function planReplacement(clusterState: ClusterState): Step | null {
+  const { stable } = clusterState;
   if (stable === null) return null;
-  const [lost] = lostVoters(situation, stable).sort(
+  const [lost] = lostVoters(clusterState, stable).sort(
     (one, other) => Number(other.joining) - Number(one.joining) || one.ordinal - other.ordinal,
   );
   if (lost === undefined) return null;
@@ -29,18 +29,18 @@ export function planReplacement(situation: Situation): Step | null {
       `The pod of ${voter.name} has a new volume, but the old process still answers the leader. ` +
         "The member is replaced once that process has ended.",
     );
-  return joinStep(situation, stable, ordinal, voter);
+  return joinStep(clusterState, stable, ordinal, voter);
 }
 
 /** Voters whose pod now runs a different member, which is a learner of this cluster or belongs to no cluster yet. */
-function lostVoters(situation: Situation, stable: ObservedConfiguration): LostVoter[] {
-  const { name, desired, members } = situation;
+function lostVoters(clusterState: ClusterState, stable: ObservedConfiguration): LostVoter[] {
+  const { name, desired, members } = clusterState;
   return votersOf(stable).flatMap((voter) => {
     const ordinal = podOrdinalOf(name, voter);
     const successor = ordinal === null ? undefined : members.get(ordinal);
     if (ordinal === null || ordinal >= desired || successor === undefined) return [];
-    if (successor.id === voter.id || isForeign(situation, successor)) return [];
-    const joining = configuredAt(situation, stable, ordinal).some(({ id }) => id === successor.id);
+    if (successor.id === voter.id || isForeign(clusterState, successor)) return [];
+    const joining = configuredAt(clusterState, stable, ordinal).some(({ id }) => id === successor.id);
     return [{ ordinal, voter, joining }];
   });
 }

@@ -1,7 +1,7 @@
 import { NO_MEMBER_ID } from "../../paxos/ids.ts";
 import { hasLiveQuorum, learnersOf, podOrdinalOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";
-import { configuredAt, isForeign, type Situation } from "./situation.ts";
+import { configuredAt, isForeign, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait } from "./step.ts";
 import { keepsFork } from "./forks.ts";
 
@@ -12,10 +12,10 @@ import { keepsFork } from "./forks.ts";
  * The data of a fenced member may be the last copy of a write. So a voter is reset only while the others have a live
  * majority without it, and while no other member is being replaced.
  */
-export function planReset(situation: Situation): Step | null {
-  const { stable } = situation;
+export function planReset(clusterState: ClusterState): Step | null {
+  const { stable } = clusterState;
   if (stable === null) return null;
-  const [member] = candidates(situation).filter((candidate) => willNeverVote(stable, candidate));
+  const [member] = candidates(clusterState).filter((candidate) => willNeverVote(stable, candidate));
   if (member === undefined) return null;
   if (!votersOf(stable).some((voter) => mayBe(member, voter))) return reset(member, "it was removed from the cluster");
   const others = votersOf(stable).map((voter) =>
@@ -23,7 +23,7 @@ export function planReset(situation: Situation): Step | null {
   );
   if (!hasLiveQuorum(others))
     return wait(`${member.name} is fenced. It is replaced once the other members have a live majority.`);
-  if (replacementInProgress(situation, stable, member))
+  if (replacementInProgress(clusterState, stable, member))
     return wait(`${member.name} is fenced. It is replaced once the current replacement is done.`);
   return reset(member, member.fence?.reason ?? "it is fenced");
 }
@@ -33,10 +33,10 @@ export function planReset(situation: Situation): Step | null {
  * of its removal yet, or it was removed before it had joined completely. In any other case, the member refuses the
  * reset. This step comes last, so that such a refusal blocks no other step.
  */
-export function resetUnlisted(situation: Situation): Step | null {
-  const { stable } = situation;
+export function resetUnlisted(clusterState: ClusterState): Step | null {
+  const { stable } = clusterState;
   if (stable === null) return null;
-  const unlisted = candidates(situation).find(
+  const unlisted = candidates(clusterState).find(
     (member) =>
       member.fence === null &&
       (member.cluster !== null || stable.removed.includes(member.id)) &&
@@ -45,11 +45,12 @@ export function resetUnlisted(situation: Situation): Step | null {
   return unlisted === undefined ? null : reset(unlisted, "it is no longer a member of the cluster");
 }
 
-function candidates(situation: Situation): readonly ObservedMember[] {
-  const { members, desired } = situation;
+function candidates(clusterState: ClusterState): readonly ObservedMember[] {
+  const { members, desired } = clusterState;
   return [...members.values()]
     .filter(
-      (member) => member.ordinal < desired && !isForeign(situation, member) && !keepsFork(situation, member.ordinal),
+      (member) =>
+        member.ordinal < desired && !isForeign(clusterState, member) && !keepsFork(clusterState, member.ordinal),
     )
     .sort((one, other) => one.ordinal - other.ordinal);
 }
@@ -66,16 +67,16 @@ function mayBe({ id, name }: ObservedMember, voter: ConfiguredMember): boolean {
 
 /** Whether the new member in another pod is about to take the place of that pod's voter. */
 function replacementInProgress(
-  situation: Situation,
+  clusterState: ClusterState,
   configuration: ObservedConfiguration,
   { ordinal }: ObservedMember,
 ): boolean {
   return learnersOf(configuration).some((learner) => {
-    const other = podOrdinalOf(situation.name, learner);
+    const other = podOrdinalOf(clusterState.name, learner);
     return (
       other !== null &&
       other !== ordinal &&
-      configuredAt(situation, configuration, other).some(({ role }) => role === "voter")
+      configuredAt(clusterState, configuration, other).some(({ role }) => role === "voter")
     );
   });
 }

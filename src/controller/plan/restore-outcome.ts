@@ -3,12 +3,12 @@ import { pointFlags, SOURCE_ANNOTATION, sourceText } from "../manifests/restore-
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { restoreCommand } from "./disaster-commands.ts";
 import { finishedRestore } from "./restore.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import type { Reason, Verdict } from "./step.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 
 /** The value for `status.origin`. It stays while no member answers. */
-export function originOf({ members, clusterId, observed }: Situation): PaxosClusterStatus["origin"] {
+export function originOf({ members, clusterId, observed }: ClusterState): PaxosClusterStatus["origin"] {
   const { origin } = [...members.values()].find(({ cluster }) => cluster !== null && cluster === clusterId) ?? {};
   const { status } = observed.cluster;
   if (origin === undefined) return (status?.clusterId ?? clusterId) === clusterId ? status?.origin : undefined;
@@ -17,7 +17,7 @@ export function originOf({ members, clusterId, observed }: Situation): PaxosClus
 }
 
 /** The value for `status.restoredFrom`. It outlives the job. */
-export function restoredFrom({ observed }: Situation): string | undefined {
+export function restoredFrom({ observed }: ClusterState): string | undefined {
   const { cluster } = observed;
   return (
     writtenRecovery(cluster)?.restoreFrom ??
@@ -27,13 +27,13 @@ export function restoredFrom({ observed }: Situation): string | undefined {
 }
 
 /** The condition Restored. Null without `spec.restoreFrom`. */
-export function restoredOf(situation: Situation): Verdict | null {
-  const { observed, clusterId } = situation;
+export function restoredOf(clusterState: ClusterState): Verdict | null {
+  const { observed, clusterId } = clusterState;
   const { cluster } = observed;
   const { restoreFrom } = cluster.spec;
   if (restoreFrom === undefined) return null;
-  const origin = originOf(situation);
-  const done = restoredFrom(situation);
+  const origin = originOf(clusterState);
+  const done = restoredFrom(clusterState);
   const hasPoint = pointFlags(restoreFrom).length > 0;
   // People remove the point or the path after a restore. That asks for no new one.
   const isDone =
@@ -62,7 +62,7 @@ export function restoredOf(situation: Situation): Verdict | null {
 }
 
 /** Somebody asked for a restore, and must not take the running cluster for its result. */
-export function skippedRestore(situation: Situation): Reason | null {
-  const verdict = restoredOf(situation);
+export function skippedRestore(clusterState: ClusterState): Reason | null {
+  const verdict = restoredOf(clusterState);
   return verdict?.reason === "RestoreSkipped" ? verdict : null;
 }

@@ -6,7 +6,7 @@ import type { AccessRuleSpec } from "../resource/paxos-cluster.ts";
 import { restoreCommand } from "./disaster-commands.ts";
 import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import type { Problem, Reason } from "./step.ts";
 import { withVolumeCure } from "./volume-advice.ts";
 import { recovering } from "./recovery.ts";
@@ -37,7 +37,7 @@ export interface RestorePlan {
  * member then forms a single-member cluster, and the others join it. Null if the cluster has started before, or the
  * backup has already been restored.
  */
-export function planRestore({ observed, clusterId }: Situation): RestorePlan | null {
+export function planRestore({ observed, clusterId }: ClusterState): RestorePlan | null {
   const { cluster, claims, statefulSet, assignsUsers } = observed;
   const { restoreFrom } = cluster.spec;
   if (restoreFrom === undefined || clusterId !== null || statefulSet !== null || recovering(observed) !== null)

@@ -1,7 +1,7 @@
 import { majorityOf } from "../../paxos/configuration.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
-import { configuredAt, ordinalsBelow, quorumLostMs, type Situation } from "./situation.ts";
+import { configuredAt, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait, nameList } from "./step.ts";
 
 /** After this long without a majority, replacing an unready member cannot make things worse. */
@@ -12,61 +12,61 @@ const HOPELESS_MS = 120_000;
  * leadership. The next pod is replaced once all members are back, so a broken revision stops the rollout after one
  * member.
  */
-export function planRollout(situation: Situation): Step | null {
+export function planRollout(clusterState: ClusterState): Step | null {
   const {
     observed: { statefulSet },
     desired,
     pods,
-  } = situation;
+  } = clusterState;
   if (statefulSet === null || !statefulSet.specObserved) return null;
   const outdated = [...pods.values()].filter(
     (pod) => pod.ordinal < desired && pod.revision !== statefulSet.updateRevision,
   );
   if (outdated.length === 0) return null;
-  const all = podsBelow(situation, desired);
+  const all = podsBelow(clusterState, desired);
   const awaited = all === null ? null : all.filter((pod) => pod.terminating || (!pod.ready && !outdated.includes(pod)));
   if (all === null || awaited === null || awaited.length > 0) {
     const missing = awaited === null ? "Kubernetes to create the missing pods" : `${nameList(awaited)} to be ready`;
     return wait(`${outdated.length} of ${desired} pods are still outdated. Waiting for ${missing}.`);
   }
   const unready = outdated.filter(({ ready }) => !ready);
-  return unready.length > 0 ? replaceUnready(situation, unready) : replaceReady(situation, all, outdated);
+  return unready.length > 0 ? replaceUnready(clusterState, unready) : replaceReady(clusterState, all, outdated);
 }
 
 /**
  * Replaces an unready member if the others keep a majority without it. If the cluster is too small for that, all voters
  * must be alive instead. Without any majority, waits for two minutes first.
  */
-function replaceUnready(situation: Situation, unready: readonly ObservedPod[]): Step {
-  const { stable } = situation;
+function replaceUnready(clusterState: ClusterState, unready: readonly ObservedPod[]): Step {
+  const { stable } = clusterState;
   const waiting = wait(`Waiting for ${nameList(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
-    const [pod] = leaderLast(situation, unready);
-    return pod !== undefined && quorumLostMs(situation, ["False"]) >= HOPELESS_MS ? replace(pod) : waiting;
+    const [pod] = leaderLast(clusterState, unready);
+    return pod !== undefined && quorumLostMs(clusterState, ["False"]) >= HOPELESS_MS ? replace(pod) : waiting;
   }
   const voters = votersOf(stable);
-  const [pod] = leaderLast(situation, unready).filter((candidate) => {
+  const [pod] = leaderLast(clusterState, unready).filter((candidate) => {
     const others = voters.filter(({ name }) => name !== candidate.name);
     return others.filter(isLive).length >= majorityOf(voters.length) || voters.every(isLive);
   });
-  return pod === undefined ? waiting : isLeader(stable, pod) ? handOver(situation, stable, pod) : replace(pod);
+  return pod === undefined ? waiting : isLeader(stable, pod) ? handOver(clusterState, stable, pod) : replace(pod);
 }
 
-function replaceReady(situation: Situation, all: readonly ObservedPod[], outdated: readonly ObservedPod[]): Step {
-  const { stable } = situation;
-  if (stable === null || !atFullStrength(situation, stable) || all.some(({ ready }) => !ready)) {
+function replaceReady(clusterState: ClusterState, all: readonly ObservedPod[], outdated: readonly ObservedPod[]): Step {
+  const { stable } = clusterState;
+  if (stable === null || !atFullStrength(clusterState, stable) || all.some(({ ready }) => !ready)) {
     return wait("Waiting for every member to be a live voter before the next pod is replaced.");
   }
-  const [pod] = leaderLast(situation, outdated);
+  const [pod] = leaderLast(clusterState, outdated);
   if (pod === undefined) return wait("All pods are up to date.");
-  return isLeader(stable, pod) ? handOver(situation, stable, pod) : replace(pod);
+  return isLeader(stable, pod) ? handOver(clusterState, stable, pod) : replace(pod);
 }
 
 /** Whether the voters are exactly the desired members, and each is alive and in its own pod. */
-function atFullStrength(situation: Situation, stable: ObservedConfiguration): boolean {
-  const { desired, members } = situation;
+function atFullStrength(clusterState: ClusterState, stable: ObservedConfiguration): boolean {
+  const { desired, members } = clusterState;
   const complete = ordinalsBelow(desired).every((ordinal) => {
-    const [configured, another] = configuredAt(situation, stable, ordinal);
+    const [configured, another] = configuredAt(clusterState, stable, ordinal);
     return (
       configured?.role === "voter" &&
       another === undefined &&
@@ -79,7 +79,7 @@ function atFullStrength(situation: Situation, stable: ObservedConfiguration): bo
 
 /** Hands leadership over before the leader's pod is replaced, preferably to a member that has already been updated. */
 function handOver(
-  { pods, observed: { statefulSet } }: Situation,
+  { pods, observed: { statefulSet } }: ClusterState,
   stable: ObservedConfiguration,
   pod: ObservedPod,
 ): Step {
@@ -103,7 +103,7 @@ function replace({ name, uid }: ObservedPod): Step {
 }
 
 /** Sorts by descending ordinal, the order in which Kubernetes updates a StatefulSet, but puts the leader last. */
-function leaderLast({ configuration }: Situation, pods: readonly ObservedPod[]): ObservedPod[] {
+function leaderLast({ configuration }: ClusterState, pods: readonly ObservedPod[]): ObservedPod[] {
   const leads = (pod: ObservedPod): number => Number(configuration !== null && isLeader(configuration, pod));
   return [...pods].sort((one, other) => leads(one) - leads(other) || other.ordinal - one.ordinal);
 }
@@ -113,7 +113,7 @@ function isLeader({ leader }: ObservedConfiguration, { name }: ObservedPod): boo
 }
 
 /** The pods of all ordinals below `count`; null if one is missing. */
-function podsBelow({ pods }: Situation, count: number): readonly ObservedPod[] | null {
+function podsBelow({ pods }: ClusterState, count: number): readonly ObservedPod[] | null {
   const all = ordinalsBelow(count)
     .map((ordinal) => pods.get(ordinal))
     .filter((pod) => pod !== undefined);

@@ -2,7 +2,7 @@ import { podName } from "../resource/names.ts";
 import { hasLiveQuorum, isLive, learnersOf, podOrdinalOf, votersOf } from "./configured-members.ts";
 import { joinStep } from "./joining.ts";
 import type { ConfiguredMember } from "./observed.ts";
-import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
+import { configuredAt, ordinalsBelow, type ClusterState } from "./cluster-state.ts";
 import { act, refuse, type Step, wait, nameList } from "./step.ts";
 import { keepsFork } from "./forks.ts";
 
@@ -13,8 +13,8 @@ import { keepsFork } from "./forks.ts";
  * Refused while the members that would stay have no live majority. Checking that once is enough. Removing a dead voter
  * never makes a majority harder to reach, and once the dead ones are gone, every voter that is removed is alive.
  */
-export function planScaleDown(situation: Situation): Step | null {
-  const { stable, name, desired } = situation;
+export function planScaleDown(clusterState: ClusterState): Step | null {
+  const { stable, name, desired } = clusterState;
   if (stable === null) return null;
   const ordinalOf = (member: ConfiguredMember): number => podOrdinalOf(name, member) ?? -1;
   const leaving = (members: readonly ConfiguredMember[]): ConfiguredMember[] =>
@@ -24,14 +24,16 @@ export function planScaleDown(situation: Situation): Step | null {
       [{ type: "removeMember", id: member.id, name: member.name, configuration: stable.slot }],
       `Removing ${member.name} to scale down to ${desired}.`,
     );
-  const kept = leaving(stable.members).filter((member) => keepsFork(situation, ordinalOf(member)));
+  const kept = leaving(stable.members).filter((member) => keepsFork(clusterState, ordinalOf(member)));
   if (kept.length > 0)
     return wait(`Waiting for somebody to clear the alarm about the fork of ${nameList(kept)}.`, null);
   const [learner] = leaving(learnersOf(stable)).sort((one, other) => ordinalOf(other) - ordinalOf(one));
   if (learner !== undefined) return remove(learner);
 
   // A member still answers while its pod terminates. If its claim is deleted too, it will never come back.
-  const deleted = new Set(situation.observed.claims.filter((claim) => claim.terminating).map(({ ordinal }) => ordinal));
+  const deleted = new Set(
+    clusterState.observed.claims.filter((claim) => claim.terminating).map(({ ordinal }) => ordinal),
+  );
   const voters = votersOf(stable).map((voter) =>
     deleted.has(ordinalOf(voter)) ? { ...voter, live: false, leader: false } : voter,
   );
@@ -58,14 +60,14 @@ export function planScaleDown(situation: Situation): Step | null {
  * Turns the member in each desired pod into a voter, one step at a time. Starts with the lowest ordinal for which a
  * step is possible.
  */
-export function planScaleUp(situation: Situation): Step | null {
-  const { stable, desired, name } = situation;
+export function planScaleUp(clusterState: ClusterState): Step | null {
+  const { stable, desired, name } = clusterState;
   if (stable === null) return null;
   const missing = ordinalsBelow(desired).filter((ordinal) =>
-    configuredAt(situation, stable, ordinal).every(({ role }) => role !== "voter"),
+    configuredAt(clusterState, stable, ordinal).every(({ role }) => role !== "voter"),
   );
   if (missing.length === 0) return null;
-  const steps = missing.map((ordinal) => joinStep(situation, stable, ordinal, null)).filter((step) => step !== null);
+  const steps = missing.map((ordinal) => joinStep(clusterState, stable, ordinal, null)).filter((step) => step !== null);
   const waiting = wait(
     `Waiting for ${missing.map((ordinal) => podName(name, ordinal)).join(", ")} to start and answer.`,
   );

@@ -1,6 +1,6 @@
 import type { Action } from "./actions.ts";
 import type { ObservedMember } from "./observed.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { cannotTell, holds, type Reason, type Step, type Verdict, wait, nameList } from "./step.ts";
 
 const FILES = ["access", "tls", "ca"] as const;
@@ -16,12 +16,12 @@ const PLAIN_ETCD: Verdict = {
     "Give your clients the cluster's CA, and remove spec.etcd.tls.",
 };
 
-export function planCredentials({ observed: { credentials } }: Situation): readonly Action[] {
+export function planCredentials({ observed: { credentials } }: ClusterState): readonly Action[] {
   return credentials.outdated.length === 0 ? [] : [{ type: "writeCredentials" }];
 }
 
 /** Members that have not loaded the certificate or the rules in their Secret. */
-export function lackingCredentials({ members, observed: { credentials } }: Situation): readonly ObservedMember[] {
+export function lackingCredentials({ members, observed: { credentials } }: ClusterState): readonly ObservedMember[] {
   const { outdated, files } = credentials;
   if (outdated.length > 0) return [];
   return [...members.values()].filter(({ security }) =>
@@ -29,18 +29,18 @@ export function lackingCredentials({ members, observed: { credentials } }: Situa
   );
 }
 
-export function awaitCredentials(situation: Situation): Step | null {
+export function awaitCredentials(clusterState: ClusterState): Step | null {
   // Waiting does not help a member that rejects a file. The Secure condition reports that case.
-  const lacking = lackingCredentials(situation).filter(({ security }) => security.problems.length === 0);
+  const lacking = lackingCredentials(clusterState).filter(({ security }) => security.problems.length === 0);
   if (lacking.length === 0) return null;
   const message = `Waiting for ${nameList(lacking)} to load the new certificate or access rules.`;
   return wait(message, POLL_MS);
 }
 
 /** The Secure condition. It reflects what the members report, not what the spec asks for. */
-export function secureOf(situation: Situation): Verdict {
-  const { credentials, nowMs } = situation.observed;
-  const members = [...situation.members.values()];
+export function secureOf(clusterState: ClusterState): Verdict {
+  const { credentials, nowMs } = clusterState.observed;
+  const members = [...clusterState.members.values()];
   const [problem] = [...credentials.problems, ...members.flatMap((member) => problemOf(member, nowMs) ?? [])];
   if (problem !== undefined) return { status: "False", ...problem };
   if (members.length === 0) return cannotTell("No member responds.");

@@ -9,17 +9,17 @@ import type { ObservedConfiguration } from "./observed.ts";
 import type { Findings } from "./progress.ts";
 import { originOf, restoredFrom } from "./restore-outcome.ts";
 import { restoredAccess } from "./restore.ts";
-import type { Situation } from "./situation.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { rfc3339 } from "../../base/text/rfc3339.ts";
 
 /** The new status of the resource, or null if the current one is right. */
-export function planStatus(situation: Situation, findings: Findings): PaxosClusterStatus | null {
-  const { cluster } = situation.observed;
-  const status = statusOf(situation, findings);
+export function planStatus(clusterState: ClusterState, findings: Findings): PaxosClusterStatus | null {
+  const { cluster } = clusterState.observed;
+  const status = statusOf(clusterState, findings);
   return equalJson(status, cluster.status ?? null) ? null : status;
 }
 
-function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus {
+function statusOf(clusterState: ClusterState, findings: Findings): PaxosClusterStatus {
   const {
     observed: { cluster, secret, installation },
     clusterId,
@@ -27,12 +27,12 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
     desired,
     pods,
     name,
-  } = situation;
-  const ready = readyVoters(situation);
-  const members = membersOf(situation);
-  const origin = originOf(situation);
-  const source = restoredFrom(situation);
-  const restored = restoredAccess(situation.observed);
+  } = clusterState;
+  const ready = readyVoters(clusterState);
+  const members = membersOf(clusterState);
+  const origin = originOf(clusterState);
+  const source = restoredFrom(clusterState);
+  const restored = restoredAccess(clusterState.observed);
   const rotatedAt = secret?.previous === null ? secret.rotatedAt : cluster.status?.keyRotatedAt;
   return {
     observedGeneration: cluster.metadata.generation,
@@ -44,7 +44,7 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
     ...leaderOf(configuration),
     ready: `${ready}/${desired}`,
     ...(members === undefined ? {} : { members }),
-    conditions: conditionsOf(situation, findings),
+    conditions: conditionsOf(clusterState, findings),
     ...(origin === undefined ? {} : { origin }),
     ...(source === undefined ? {} : { restoredFrom: source }),
     ...(restored === undefined ? {} : { restoredAccess: restored }),
@@ -63,7 +63,7 @@ function membersOf({
   configuration,
   desired,
   name: cluster,
-}: Situation): readonly MemberStatusEntry[] | undefined {
+}: ClusterState): readonly MemberStatusEntry[] | undefined {
   const previous = observed.cluster.status?.members;
   if (desired === 0) return previous?.map(({ downSince: _downSince, ...entry }) => entry);
   return configuration?.members.map((member) => {

@@ -1,7 +1,7 @@
 import { quantity, sameQuantity } from "../manifests/quantity.ts";
 import type { Action } from "./actions.ts";
 import type { KeptObject, ObservedClaim } from "./observed.ts";
-import { configuredAt, type Situation } from "./situation.ts";
+import { configuredAt, type ClusterState } from "./cluster-state.ts";
 import { type Reason, nameList } from "./step.ts";
 import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { claimMetadata, recordIn } from "../manifests/claim-metadata.ts";
@@ -14,26 +14,26 @@ const ASK_AGAIN_MS = 3_600_000;
  * Plans volume changes: ownership (which decides whether they are deleted with the cluster), resizing, and deleting
  * unused volumes.
  */
-export function planVolumes(situation: Situation): readonly Action[] {
+export function planVolumes(clusterState: ClusterState): readonly Action[] {
   const {
     nowMs,
     cluster: {
       spec: { storage },
     },
-  } = situation.observed;
+  } = clusterState.observed;
   return [
-    ...planOwners(situation),
-    ...recordNodes(situation),
-    ...labelClaims(situation),
-    ...unused(situation),
-    ...tooSmall(situation)
-      .filter((claim) => mayAsk(situation, claim))
+    ...planOwners(clusterState),
+    ...recordNodes(clusterState),
+    ...labelClaims(clusterState),
+    ...unused(clusterState),
+    ...tooSmall(clusterState)
+      .filter((claim) => mayAsk(clusterState, claim))
       .map(({ name }): Action => ({ type: "resizeClaim", name, size: storage.size, at: rfc3339(nowMs) })),
   ];
 }
 
 /** Decides whether Kubernetes deletes the volumes, the keys and the bootstrap record with the PaxosCluster. */
-export function planOwners({ observed: { cluster, claims, kept = [] } }: Situation): readonly Action[] {
+export function planOwners({ observed: { cluster, claims, kept = [] } }: ClusterState): readonly Action[] {
   const owned = cluster.spec.storage.whenDeleted === "Delete";
   const volumes = claims
     .filter(({ terminating }) => !terminating)
@@ -44,14 +44,14 @@ export function planOwners({ observed: { cluster, claims, kept = [] } }: Situati
 }
 
 /** Kubernetes copies the claim template only to new claims. */
-function labelClaims({ observed: { cluster, claims } }: Situation): readonly Action[] {
+function labelClaims({ observed: { cluster, claims } }: ClusterState): readonly Action[] {
   const record = recordIn(claimMetadata(cluster));
   return claims
     .filter(({ terminating, givenMetadata }) => !terminating && givenMetadata !== record)
     .map(({ name }) => ({ type: "labelClaim", name }));
 }
 
-function recordNodes({ observed: { claims }, pods }: Situation): readonly Action[] {
+function recordNodes({ observed: { claims }, pods }: ClusterState): readonly Action[] {
   return claims.flatMap(({ ordinal, name, terminating, node: recorded }) => {
     const node = pods.get(ordinal)?.node ?? null;
     return node === null || node === recorded || terminating ? [] : [{ type: "recordNode", name, node }];
@@ -59,30 +59,30 @@ function recordNodes({ observed: { claims }, pods }: Situation): readonly Action
 }
 
 /** Whether any volume is smaller than requested. Either it is about to grow, or its storage class forbids expansion. */
-export function isGrowing(situation: Situation): boolean {
-  return tooSmall(situation).length > 0;
+export function isGrowing(clusterState: ClusterState): boolean {
+  return tooSmall(clusterState).length > 0;
 }
 
-function tooSmall({ observed: { cluster, claims } }: Situation): readonly ObservedClaim[] {
+function tooSmall({ observed: { cluster, claims } }: ClusterState): readonly ObservedClaim[] {
   const size = quantity(cluster.spec.storage.size) ?? 0;
   return claims.filter((claim) => !claim.terminating && size > (quantity(claim.size) ?? Infinity));
 }
 
 /** Whether the controller already requested this size, and an admission policy or a person reverted it. */
-function isHeldBack({ observed: { cluster } }: Situation, { askedFor }: ObservedClaim): boolean {
+function isHeldBack({ observed: { cluster } }: ClusterState, { askedFor }: ObservedClaim): boolean {
   return askedFor !== null && sameQuantity(askedFor.size, cluster.spec.storage.size);
 }
 
 /** Asking for the same size again soon would change nothing. */
-function mayAsk(situation: Situation, claim: ObservedClaim): boolean {
+function mayAsk(clusterState: ClusterState, claim: ObservedClaim): boolean {
   const askedMs = claim.askedFor?.atMs ?? 0;
-  return !isHeldBack(situation, claim) || situation.observed.nowMs - askedMs >= ASK_AGAIN_MS;
+  return !isHeldBack(clusterState, claim) || clusterState.observed.nowMs - askedMs >= ASK_AGAIN_MS;
 }
 
 /** The volumes whose requested size somebody else overrides. */
-export function heldBackVolumes(situation: Situation): Reason | null {
-  const { size } = situation.observed.cluster.spec.storage;
-  const claims = tooSmall(situation).filter((claim) => isHeldBack(situation, claim));
+export function heldBackVolumes(clusterState: ClusterState): Reason | null {
+  const { size } = clusterState.observed.cluster.spec.storage;
+  const claims = tooSmall(clusterState).filter((claim) => isHeldBack(clusterState, claim));
   const [first] = claims;
   if (first === undefined) return null;
   return {
@@ -97,21 +97,24 @@ export function heldBackVolumes(situation: Situation): Reason | null {
  * Volumes of members that have left, if the policy is to delete them. The removal must be complete, and no pod may use
  * the volume (rule 16a, change done).
  */
-function unused(situation: Situation): Action[] {
+function unused(clusterState: ClusterState): Action[] {
   const {
     observed: { claims, statefulSet, cluster },
     pods,
     stable,
     desired,
-  } = situation;
+  } = clusterState;
   if (cluster.spec.storage.whenScaled !== "Delete" || desired === 0 || stable === null || statefulSet === null)
     return [];
   const first = Math.max(desired, statefulSet.replicas);
   return claims
     .filter(
       ({ ordinal, terminating }) =>
-        !terminating && ordinal >= first && !pods.has(ordinal) && configuredAt(situation, stable, ordinal).length === 0,
+        !terminating &&
+        ordinal >= first &&
+        !pods.has(ordinal) &&
+        configuredAt(clusterState, stable, ordinal).length === 0,
     )
-    .filter(({ ordinal }) => !keepsFork(situation, ordinal))
+    .filter(({ ordinal }) => !keepsFork(clusterState, ordinal))
     .map(({ name, uid }) => ({ type: "deleteClaim", name, uid }));
 }

@@ -1,7 +1,7 @@
 import type { Condition } from "../resource/paxos-cluster.ts";
 import type { Notice } from "./actions.ts";
 import type { Observed } from "./observed.ts";
-import { isStarting } from "./situation.ts";
+import { isStarting } from "./cluster-state.ts";
 import type { Problem } from "./step.ts";
 
 /** A first start may take any time. Later, a delay is a fault, because the cluster lacks a member that it had. */

@@ -2,7 +2,7 @@ import type { V1Node } from "@kubernetes/client-node";
 import type { KubeClient } from "../kube/client.ts";
 import { isOutcome } from "../kube/kube-error.ts";
 import type { Observed, ObservedNode } from "../plan/observed.ts";
-import { isCrowded } from "../plan/spread.ts";
+import { isCrowded } from "../plan/topology-spread.ts";
 
 /** All clusters share one list of the nodes, for this long per node. So a large list is read rarely. */
 const LIST_PER_NODE_MS = 500;

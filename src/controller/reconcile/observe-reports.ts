@@ -1,7 +1,7 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { KubeClient } from "../kube/client.ts";
 import type { Observed } from "../plan/observed.ts";
-import { ordinalsBelow, unreadyMs } from "../plan/situation.ts";
+import { ordinalsBelow, unreadyMs } from "../plan/cluster-state.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 

@@ -8,7 +8,7 @@ import { claimContents } from "../plan/adoption.ts";
 import { recordWrites } from "../plan/back-off.ts";
 import { withClusterDomain } from "../resource/names.ts";
 import { type Condition, KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
-import { carryOut } from "./carry-out.ts";
+import { executePlan } from "./execute-plan.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
@@ -42,7 +42,9 @@ export interface ReconcilerOptions {
 /** These facts outlast a pass. */
 interface Memory {
   readonly uid: string;
-  /** They make the loss of a Secret harmless: the new one lists the lost key as the previous one, which members accept. */
+  /**
+   * They make the loss of a Secret harmless: the new one lists the lost key as the previous one, which members accept.
+   */
   keys: ClusterKeys | null;
   /** The reasons of the notices of the last pass. */
   reported: readonly string[];
@@ -105,7 +107,7 @@ export class Reconciler {
     const plan = this.#options.plan(observed);
     const onEvent = (text: EventText): void => this.#record(cluster, text);
     const onCondition = (condition: Condition): void => this.#options.onCondition?.(key, condition);
-    const outcome = await carryOut({ ...this.#options, ...secrets, onEvent, onCondition }, observed, plan);
+    const outcome = await executePlan({ ...this.#options, ...secrets, onEvent, onCondition }, observed, plan);
     this.#report(cluster, outcome.notices);
 
     const isCorrection = memory.rejection !== null && observed.rejection === null;

@@ -17,7 +17,7 @@ import { describeMismatch, formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
 import { newBootstrapRecord } from "../cluster/bootstrap-record.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
-import { type Pace, Rounds } from "./rounds.ts";
+import { type Pace, Rounds } from "./retry-rounds.ts";
 import { type JoinCalls, takeJoinStep } from "../membership/learner-promotion.ts";
 import { assert } from "../../base/codec/assert.ts";
 

@@ -4,7 +4,7 @@ import type { BootstrapRecord } from "../storage/interface.ts";
 import { isInMismatchWindow } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./preconditions.ts";
 import type { Peer } from "./peer-list.ts";
-import { type Pace, Rounds } from "./rounds.ts";
+import { type Pace, Rounds } from "./retry-rounds.ts";
 import { type JoinCalls, nextJoinStep, takeJoinStep } from "../membership/learner-promotion.ts";
 import { assert } from "../../base/codec/assert.ts";
 

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Fetch } from "../../security/credentials/fetch-with.ts";
+import type { Fetch } from "../../security/credentials/authenticated-fetch.ts";
 
 /** The default limit for a response body: several times the size of a member's status in the largest cluster. */
 const MAX_ANSWER_BYTES = 256 * 1024;

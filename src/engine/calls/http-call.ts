@@ -1,6 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { fromErrorBody } from "../../base/errors/error-body.ts";
-import { defaultFetch, type Fetch, readBody } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch, type Fetch, readBody } from "../../security/credentials/authenticated-fetch.ts";
 
 export type { Fetch };
 

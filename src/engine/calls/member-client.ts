@@ -1,7 +1,7 @@
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isMemberId, isMemberName } from "../../paxos/ids.ts";
-import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch } from "../../security/credentials/authenticated-fetch.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type {
   OwnPermissions,

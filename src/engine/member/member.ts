@@ -351,7 +351,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#ticker.pass(nowMs);
   }
 
-  /** Answers all open requests and stops. `shutdown.ts` has what comes before. The caller closes storage and links. */
+  /**
+   * Answers all open requests and stops. `graceful-shutdown.ts` has what comes before. The caller closes storage and
+   * links.
+   */
   async stop(): Promise<void> {
     if (this.status.has("stopping")) return;
     this.#components.forks.report();

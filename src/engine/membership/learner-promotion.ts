@@ -1,5 +1,5 @@
 import { memberId } from "../../paxos/ids.ts";
-import type { ChangePlan, Membership } from "../cluster/membership.ts";
+import type { ChangePlan, Membership } from "../cluster/membership-interface.ts";
 import type { MemberEntry, ConfiguredMember } from "../cluster/types.ts";
 
 // A new member joins as a learner, and is promoted to voter once it has caught up. This file decides when to ask for
@@ -21,8 +21,8 @@ export type JoinStep =
 
 /**
  * Returns the next step in making a new member a voter (rule 17, learner first). The function is stateless, so anybody
- * can resume a join. The caller decides who may join. `wasRemoved` is certain only if `members` is newer than the
- * new member's record.
+ * can resume a join. The caller decides who may join. `wasRemoved` is certain only if `members` is newer than the new
+ * member's record.
  */
 export function nextJoinStep(
   { id, name, address, bootstrapped, replaces }: NewMember,

@@ -1,4 +1,4 @@
-import { membersNamed } from "../cluster/members-named.ts";
+import { membersNamed } from "../cluster/members-by-name.ts";
 import type { Members } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { askNewMember, sendBootstrapRecord } from "../calls/new-member.ts";
@@ -11,7 +11,7 @@ import { healthOf } from "../member/status.ts";
 import type { Member } from "../member/member.ts";
 import type { MemberRequest, MembersView } from "../member/peers/member-request-codec.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import type { ChangePlan, Membership } from "../cluster/membership.ts";
+import type { ChangePlan, Membership } from "../cluster/membership-interface.ts";
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;

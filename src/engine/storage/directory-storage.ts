@@ -22,7 +22,7 @@ import {
   type StorageStats,
 } from "./interface.ts";
 import type { WalWriter } from "./wal/wal-writer.ts";
-import { readRun } from "./wal/read-run.ts";
+import { readRun } from "./wal/read-entries.ts";
 import type { SegmentList } from "./wal/segment-list.ts";
 import { scrubDirectory } from "./scrub.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";

@@ -1,4 +1,4 @@
-import { firstInOrder } from "../../store/first-in-order.ts";
+import { partialSort } from "../../store/partial-sort.ts";
 import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../../store/key-range.ts";
 import type { Steps } from "../../store/steps.ts";
 
@@ -24,7 +24,7 @@ export function* spansOf(ranges: readonly KeyRange[]): Steps<Span[]> {
     yield;
   }
   // Ties keep their order, so a range ends before another one starts at the same key.
-  const sorted = yield* firstInOrder(
+  const sorted = yield* partialSort(
     [...ends, ...starts],
     Infinity,
     (a, b) => compareKeys(a.key, b.key),

@@ -3,7 +3,7 @@ import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { isMemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { addressOf, type Listed, type MemberAttributes, withEntry } from "./attributes.ts";
-import type { Membership } from "../../engine/cluster/membership.ts";
+import type { Membership } from "../../engine/cluster/membership-interface.ts";
 import { type NewMember, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 export interface AdmissionParts {

@@ -7,7 +7,7 @@ import { isLearner, type Listed, withEntry } from "./attributes.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
-import type { Membership } from "../../engine/cluster/membership.ts";
+import type { Membership } from "../../engine/cluster/membership-interface.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
 
 const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";

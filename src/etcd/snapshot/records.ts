@@ -2,7 +2,7 @@ import protobuf from "protobufjs/minimal.js";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import type { KeyVersion, LeaseId } from "../../store/records.ts";
 import type { Entry } from "./bolt-format.ts";
-import { MAX_IMPORTED_COUNTER } from "../../store/foreign-state.ts";
+import { MAX_IMPORTED_COUNTER } from "../../store/snapshot-validation.ts";
 
 /** A snapshot is a bbolt file, followed by its SHA-256. */
 export const DIGEST_BYTES = 32;

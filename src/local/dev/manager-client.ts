@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { fetchWith } from "../../security/credentials/fetch-with.ts";
+import { fetchWith } from "../../security/credentials/authenticated-fetch.ts";
 import { requestTo } from "../../console/server/link-token.ts";
 import { type Call, exchange, requireOk } from "../../engine/calls/http-call.ts";
 import { readClusterFile } from "../cluster-file.ts";

@@ -3,7 +3,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { toErrorBody } from "../../base/errors/error-body.ts";
 import { refuseEtcdData, refuseDirectoryAboveData } from "../../etcd/process/etcd-data.ts";
-import { type Host, keepRunning } from "../../server/process/keep-running.ts";
+import { type Host, keepRunning } from "../../server/process/restart-loop.ts";
 import { startStore, type StoreOptions } from "../../server/process/start-store.ts";
 import type { Report } from "./member-thread.ts";
 

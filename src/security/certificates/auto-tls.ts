@@ -20,7 +20,7 @@ export async function autoTls(
   const paths = { cert: join(directory, "cert.pem"), key: join(directory, "key.pem") };
   const stored = await readTlsFiles(paths, null).catch(() => null);
   if (certificatesIn(stored?.cert ?? "").some(({ validToDate }) => validToDate > new Date())) return paths;
-  const { issueSelfSigned } = await import("./issue.ts");
+  const { issueSelfSigned } = await import("./issue-certificates.ts");
   const { cert, key } = await issueSelfSigned(hosts, { lifetimeMs: years * YEAR_MS });
   await save(paths.key, key);
   await save(paths.cert, cert);

@@ -32,7 +32,7 @@ import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from ".
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Permissions } from "./permissions.ts";
-import type { Membership } from "../../engine/cluster/membership.ts";
+import type { Membership } from "../../engine/cluster/membership-interface.ts";
 import type { Archiving } from "../../api/archiving.ts";
 
 /** What `AuthorizedService` needs to know about its client. */

@@ -6,7 +6,7 @@ import { decimal, flag } from "./parameters.ts";
 import { readAddress } from "./request-fields.ts";
 import { type Route, route } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
-import type { ChangePlan } from "../../engine/cluster/membership.ts";
+import type { ChangePlan } from "../../engine/cluster/membership-interface.ts";
 import { readMemberId } from "../../engine/storage/directory/origin.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;

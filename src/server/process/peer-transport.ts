@@ -7,7 +7,7 @@ import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { fetchWith, type Fetch } from "../../security/credentials/fetch-with.ts";
+import { fetchWith, type Fetch } from "../../security/credentials/authenticated-fetch.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";

@@ -21,7 +21,7 @@ import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { NameLookup } from "../../net/name-lookup.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { collectUnderPressure } from "./collect-under-pressure.ts";
+import { collectUnderPressure } from "./gc-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
 import type { MemberService, ServiceParts } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
@@ -32,7 +32,8 @@ import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
 import type { MemberStart } from "../../engine/bootstrap/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
-import { followAccess, followKeys, monitorDirectory, monitorList } from "./monitors.ts";
+import { followAccess, followKeys } from "./reload-certificates-and-keys.ts";
+import { monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
 import { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
@@ -41,8 +42,8 @@ import { createListener, createTransport, fetchForPeers } from "./peer-transport
 import { memberObserver, syncObserver } from "./observers.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
 import type { RestartCause } from "./run.ts";
-import { shutDown } from "./shutdown.ts";
-import { shutdownMs } from "../../engine/member/shutdown.ts";
+import { shutDown } from "./graceful-shutdown.ts";
+import { shutdownMs } from "../../engine/member/graceful-shutdown.ts";
 import { readSettings } from "./settings.ts";
 import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
@@ -234,7 +235,11 @@ class MemberProcess<S extends MemberService> {
 
   #listenForFormerPeers(): void {
     const { directory, settings, mismatchWindow } = this.#parts;
-    if (settings.peers === null || (directory.bootstrap !== null && !mismatchWindow.isRenewed) || this.#transport !== null)
+    if (
+      settings.peers === null ||
+      (directory.bootstrap !== null && !mismatchWindow.isRenewed) ||
+      this.#transport !== null
+    )
       return;
     this.#transport = createListener(directory.identity, settings.keys, (frame) => this.#onCall(frame));
     this.#transport.start();

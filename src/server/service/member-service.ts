@@ -36,7 +36,7 @@ import type { BootstrapRecord, FileSystem, MemberDirectory } from "../../engine/
 import { isNoSpace } from "../../engine/storage/errors.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
-import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
+import { checkNamed } from "../../engine/member/admin/bootstrap-check.ts";
 import { readDirectory } from "../../engine/member/disk/read-directory.ts";
 import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";

@@ -1,8 +1,8 @@
 import { assert, InvariantError } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
+import { checkNamed } from "../../engine/member/admin/bootstrap-check.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { drain, handOver } from "../../engine/member/shutdown.ts";
+import { drain, handOver } from "../../engine/member/graceful-shutdown.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";

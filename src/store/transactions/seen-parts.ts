@@ -1,4 +1,4 @@
-import { firstInOrder } from "../first-in-order.ts";
+import { partialSort } from "../partial-sort.ts";
 import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
 import type { Steps } from "../steps.ts";
 
@@ -33,7 +33,7 @@ export function* seenParts({ start, end }: KeyRange, { earlier, later }: Changes
     next = isLast ? null : key;
   };
   const costOf = (range: KeyRange): number => 1 + (range.start.length >> 4);
-  for (const changed of yield* firstInOrder(earlier, Infinity, (a, b) => compareKeys(a.start, b.start), costOf)) {
+  for (const changed of yield* partialSort(earlier, Infinity, (a, b) => compareKeys(a.start, b.start), costOf)) {
     advanceTo(changed.start, after - 1);
     if (isOneKey(changed)) advanceTo(keyAfter(changed.start), after);
     else advanceTo(isToTheEnd(changed) ? null : changed.end, after);

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { cp, readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
+import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue-certificates.ts";
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { sha256 } from "../../../src/security/access/access-file.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";

@@ -10,7 +10,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupBucket } from "../../../src/backup/files/backup-bucket.ts";
 import { isEmptyArchive } from "../../../src/backup/archive/backup-location.ts";
-import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
+import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue-certificates.ts";
 import { serve } from "../../support/serve.ts";
 import { readParts } from "../../../src/backup/files/backup-reader.ts";
 import { Scratch } from "../../harness/program.ts";

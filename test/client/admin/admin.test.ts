@@ -5,7 +5,7 @@ import type { MemberEntry } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../src/base/errors/table.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
-import { joinCluster, leaveCluster } from "../../../src/local/membership.ts";
+import { joinCluster, leaveCluster } from "../../../src/local/join-and-leave.ts";
 import { AdminClient } from "../../../src/client/admin/admin.ts";
 import { retry } from "../../../src/engine/calls/http-retry.ts";
 import { serve } from "../../support/serve.ts";

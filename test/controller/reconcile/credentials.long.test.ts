@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { checkServerIdentity } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type AccessFile, parseAccessFile } from "../../../src/security/access/access-file.ts";
-import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
+import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue-certificates.ts";
 import { certificatesIn, joinPem } from "../../../src/security/certificates/pem.ts";
 import { type Files, filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
 import type { AccessRuleSpec, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";

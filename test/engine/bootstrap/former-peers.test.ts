@@ -1,7 +1,12 @@
 import { expect, it } from "vitest";
 import { newBootstrapRecord, type Inheritance } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
-import { type Call, isFormerPeer, MISMATCH_WINDOW_MS, reasonToStop } from "../../../src/engine/bootstrap/former-peers.ts";
+import {
+  type Call,
+  isFormerPeer,
+  MISMATCH_WINDOW_MS,
+  reasonToStop,
+} from "../../../src/engine/bootstrap/former-peers.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 

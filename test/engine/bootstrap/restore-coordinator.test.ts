@@ -121,7 +121,11 @@ it.each<[string, boolean, Case]>([
 it.each<[string, string, Case]>([
   ["another restore serves", "stop", { second: TWIN }],
   ["another restore waits", "", { second: { ...TWIN, leader: null } }],
-  ["another restore has stopped", "", { second: { ...TWIN, fence: { kind: "clusterIdMismatch", reason: "second cluster" } } }],
+  [
+    "another restore has stopped",
+    "",
+    { second: { ...TWIN, fence: { kind: "clusterIdMismatch", reason: "second cluster" } } },
+  ],
   ["an empty cluster serves", "", { second: { ...TWIN, origin: bootstrappedAt(0) } }],
   ["an ancestor serves", "", { second: { ...TWIN, cluster: "old" } }],
   ["the list leads to itself", "", { second: { ...TWIN, cluster: "new" } }],

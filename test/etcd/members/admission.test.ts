@@ -3,7 +3,7 @@ import { admit } from "../../../src/etcd/members/admission.ts";
 import { type Listed, MemberAttributes } from "../../../src/etcd/members/attributes.ts";
 import { boundedFetch } from "../../../src/engine/calls/bounded-fetch.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
-import type { Membership } from "../../../src/engine/cluster/membership.ts";
+import type { Membership } from "../../../src/engine/cluster/membership-interface.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
 const EMPTY = { id: FIRST, name: "new", cluster: null, fence: null, bootstrap: { existing: true, peers: "new=new:1" } };

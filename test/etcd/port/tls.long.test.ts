@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { expect, test } from "vitest";
-import { issueSelfSigned } from "../../../src/security/certificates/issue.ts";
+import { issueSelfSigned } from "../../../src/security/certificates/issue-certificates.ts";
 import { freeUrl } from "../peer-port/members.ts";
 import { cousin, intermediate, issue, revoke } from "../../support/chain.ts";
 import { dial, grpcAt, PortMember } from "./port-member.ts";

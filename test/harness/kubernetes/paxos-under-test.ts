@@ -1,7 +1,7 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import type { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { defaultFetch } from "../../../src/security/credentials/fetch-with.ts";
+import { defaultFetch } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { type Call, send } from "../../../src/engine/calls/http-call.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Members, Status } from "../../../src/api/types.ts";

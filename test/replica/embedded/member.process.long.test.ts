@@ -10,7 +10,7 @@ import { SynodClient } from "../../../src/client/client.ts";
 import { type Member, type MemberOptions, startMember } from "../../../src/replica/embedded/index.ts";
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { LOCK_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { Program, Scratch } from "../../harness/program.ts";
 import { ROOT } from "../../harness/paths.ts";

@@ -6,7 +6,11 @@ import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { ACCESS_FILE, CA_FILE, TLS_FILE } from "../../../src/security/access/access-file.ts";
-import { createCa, issueClientCertificate, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
+import {
+  createCa,
+  issueClientCertificate,
+  issueServerCertificate,
+} from "../../../src/security/certificates/issue-certificates.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { LogOutput } from "../../../src/server/process/log-output.ts";
 import { type NodeOptions, type RunningNode, startNode } from "../../../src/etcd/process/start-node.ts";

@@ -9,7 +9,7 @@ import { jsonRoutes } from "../../../src/server/http/server.ts";
 import type { SynodClient } from "../../../src/client/client.ts";
 import { ClientConnection } from "../../../src/client/connection.ts";
 import { endpointUrl } from "../../../src/client/endpoint.ts";
-import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { holdLock } from "../../harness/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";

@@ -9,7 +9,7 @@ import { proveKeys } from "../../../src/security/cluster-key/call-proof.ts";
 import { channelId } from "../../../src/security/cluster-key/channel-id.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { followStream } from "../../../src/client/admin/event-stream.ts";
-import { fetchWith, readBody } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, readBody } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { key } from "../cluster-key/keys.ts";
 import { STEP_TIMEOUT_MS, until } from "../../harness/process/cluster.ts";

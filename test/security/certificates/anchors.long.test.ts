@@ -11,7 +11,7 @@ import { connectionFromEnvironment } from "../../../src/controller/kube/kube-con
 import { PodTunnel } from "../../../src/controller/kube/pod-tunnel.ts";
 import type { CertifiedKey } from "../../../src/security/certificates/pem.ts";
 import { contextOptions } from "../../../src/security/certificates/tls-settings.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { cousin, intermediate, server } from "../../support/chain.ts";
 
 const SRC = join(import.meta.dirname, "../../../src");
@@ -49,7 +49,10 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
   },
   "a backup to S3": inProcess("backup/files/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
   "--health": inProcess("cli/child-command/health-check.ts", "it.healthCheck(url, 600_000)()"),
-  "a request without credentials": inProcess("security/credentials/fetch-with.ts", "it.defaultFetch()(url, {})"),
+  "a request without credentials": inProcess(
+    "security/credentials/authenticated-fetch.ts",
+    "it.defaultFetch()(url, {})",
+  ),
   "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, () => {}, {})"),
 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Key } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { key, keyText } from "../../security/cluster-key/keys.ts";
 import { jsonRoutes } from "../../../src/server/http/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";

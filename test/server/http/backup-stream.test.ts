@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { BackupReader } from "../../../src/backup/files/backup-reader.ts";
 import { download } from "../../../src/client/admin/download.ts";
-import { fetchWith, readBody } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, readBody } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { key } from "../../security/cluster-key/keys.ts";
 import { FakeService } from "./fake-service.ts";
 import { errorOf, eventually, rawSocket, startApi } from "./fixture.ts";

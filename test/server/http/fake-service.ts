@@ -29,7 +29,7 @@ import { WatchHub } from "../../../src/store/member/watches/watch-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../backup/files/facts.ts";
-import type { Membership } from "../../../src/engine/cluster/membership.ts";
+import type { Membership } from "../../../src/engine/cluster/membership-interface.ts";
 import type { Archiving } from "../../../src/api/archiving.ts";
 import type { AccessControl, AdmittedClient } from "../../../src/server/gate/access-control.ts";
 

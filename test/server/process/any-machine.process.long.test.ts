@@ -12,7 +12,7 @@ import { startStore } from "../../../src/server/process/start-store.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { Program } from "../../harness/program.ts";
 import { count, type CountingMember, KEY, startCounter } from "./counting-member.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 

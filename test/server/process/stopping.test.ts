@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Member } from "../../../src/engine/member/member.ts";
-import { handOver } from "../../../src/engine/member/shutdown.ts";
+import { handOver } from "../../../src/engine/member/graceful-shutdown.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";

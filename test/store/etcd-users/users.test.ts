@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, validateCommand } from "../../../src/store/commands.ts";
-import { growsState } from "../../../src/store/growth.ts";
+import { growsState } from "../../../src/store/commands-that-grow.ts";
 import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
 import { bytesOf } from "../../../src/store/key.ts";
 import { LeasedKeys } from "../../../src/store/leases/leased-keys.ts";

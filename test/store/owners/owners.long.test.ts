@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/commands.ts";
-import { growsState } from "../../../src/store/growth.ts";
+import { growsState } from "../../../src/store/commands-that-grow.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { encodeOwner, NOBODY, type Owner, OWNER_CODE } from "../../../src/store/owners/owner.ts";
 import { ANONYMOUS, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";

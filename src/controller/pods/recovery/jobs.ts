@@ -9,7 +9,7 @@ import type { RestoreSpec } from "../../resource/paxos-cluster.ts";
 import type { Recovery } from "../../resource/recovery.ts";
 import { runJob } from "../run-job.ts";
 import type { Target } from "../target.ts";
-import type { Volume } from "./decide.ts";
+import type { Volume } from "./plan-recovery.ts";
 
 export async function inspectVolume(target: Target, id: string, { ordinal, member }: Volume, report: Report) {
   // A volume can be mounted on only one node.

@@ -7,7 +7,7 @@ import { isOutcome } from "../../kube/kube-error.ts";
 import { DATA_MOUNT } from "../../manifests/member-container.ts";
 import { podName } from "../../resource/names.ts";
 import type { Recovery } from "../../resource/recovery.ts";
-import { allDone } from "./carry-out.ts";
+import { allDone } from "./execute-recovery.ts";
 import {
   archiveFor,
   bestSurvivor,
@@ -22,16 +22,16 @@ import {
   sortVolumes,
   type Survivor,
   type Volumes,
-} from "./decide.ts";
+} from "./plan-recovery.ts";
 import { checkArchive, inspectVolume } from "./jobs.ts";
-import type { Survey } from "./survey.ts";
+import type { Inspection } from "./inspect-cluster.ts";
 import { stopped, type Target } from "../target.ts";
 import { recoverCommand, restoreCommand } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
 
 interface Preview extends Narrator {
   readonly target: Target;
-  readonly found: Survey;
+  readonly found: Inspection;
   readonly request: Request;
   /** The id of the new cluster. */
   readonly id: string;

@@ -4,11 +4,19 @@ import type { Narrator } from "../../../base/text/progress.ts";
 import { DATA_MOUNT } from "../../manifests/member-container.ts";
 import type { Recovery } from "../../resource/recovery.ts";
 import type { KubernetesFlags } from "../connect-to-pods.ts";
-import { carryOut } from "./carry-out.ts";
-import { growth, isUnchanged, repeated, type Request, requireLostQuorum, sortVolumes, unconfirmed } from "./decide.ts";
+import { executeRecovery } from "./execute-recovery.ts";
+import {
+  growth,
+  isUnchanged,
+  repeated,
+  type Request,
+  requireLostQuorum,
+  sortVolumes,
+  unconfirmed,
+} from "./plan-recovery.ts";
 import { deleteJobs } from "../run-job.ts";
 import { preview } from "./preview.ts";
-import { type Survey, survey } from "./survey.ts";
+import { type Inspection, inspectCluster } from "./inspect-cluster.ts";
 import { requireController, stopped, Target } from "../target.ts";
 
 /** The person who runs the command. The questions throw unless that person agrees. */
@@ -22,7 +30,7 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   const target = await Target.open(request);
   const { say, progress } = person;
   say(`PaxosCluster ${target.namespace}/${target.name}, in the context ${target.config.getCurrentContext()}.`);
-  const found = await progress("asking the members", () => survey(target));
+  const found = await progress("asking the members", () => inspectCluster(target));
   requireController(found.cluster);
   const earlier = repeated(found, request, Date.now());
   if (earlier?.written === true)
@@ -34,20 +42,20 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
     await person.confirm("Continue?");
   }
   const recovery = earlier ?? (await begin(target, found, request, person));
-  if (!recovery.written) await carryOut(target, recovery, progress).catch((error) => unfinished(target, error));
+  if (!recovery.written) await executeRecovery(target, recovery, progress).catch((error) => unfinished(target, error));
   await deleteJobs(target, (id) => id === recovery.cluster);
   say(
     `The volumes hold the new cluster ${recovery.cluster}. Any old data is in ${DATA_MOUNT.mountPath}/${recovery.kept}.`,
   );
   await progress("growing the cluster", (report) =>
-    target.until(report, async (now) => growth(now, recovery) ?? unconfirmed(await survey(target), recovery)),
+    target.until(report, async (now) => growth(now, recovery) ?? unconfirmed(await inspectCluster(target), recovery)),
   );
   // The status now has all that lasts. The next disaster must not find this plan.
   await target.record(null);
   say((await target.read()).spec.replicas === 0 ? "Raise spec.replicas to start it." : "All members are ready.");
 }
 
-async function begin(target: Target, found: Survey, request: Request, person: Person): Promise<Recovery> {
+async function begin(target: Target, found: Inspection, request: Request, person: Person): Promise<Recovery> {
   const id = drawClusterId();
   const recovery = await preview({ target, found, request, id, ...person }).finally(() =>
     deleteJobs(target, (each) => each === id),
@@ -55,7 +63,7 @@ async function begin(target: Target, found: Survey, request: Request, person: Pe
   if (recovery.nodesOff.some((node) => !request.nodesOff?.includes(node))) await person.confirmOff(recovery.nodesOff);
   await person.confirm(`Replace the state of ${target.name}?`);
   // The question may have been open for hours.
-  const now = await person.progress("asking the members again", () => survey(target));
+  const now = await person.progress("asking the members again", () => inspectCluster(target));
   if (request.verb === "recover") requireLostQuorum(now, sortVolumes(now, request));
   if (!isUnchanged(found, now, request))
     throw stopped("The cluster has changed since this plan was made. Nothing was stopped. Run the command again.");

@@ -24,7 +24,7 @@ import { readIdentity } from "../../storage/directory/identity-file.ts";
 import { bootstrappedAt } from "../../storage/directory/origin.ts";
 import { readProgress } from "../../storage/directory/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
-import { type WalDirectory, readRun } from "../../storage/wal/read-run.ts";
+import { type WalDirectory, readRun } from "../../storage/wal/read-entries.ts";
 import { readWal } from "../../storage/recovery/recover-wal.ts";
 import { type SalvagedWal, salvageWal } from "../../storage/recovery/salvage-wal.ts";
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";

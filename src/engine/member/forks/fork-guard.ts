@@ -8,7 +8,7 @@ import type { Fence } from "../../storage/directory/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { MemberStatus } from "../status.ts";
 import type { WriteAdmission } from "../writes/write-admission.ts";
-import { findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
+import { findRollback, mergeBoots, newsIn, overlapping } from "./copied-directory-check.ts";
 import type { Boot, LogReport } from "../peers/log-report.ts";
 import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "../apply/log-outline.ts";
 import { PeerHashes } from "./state-hash-check.ts";

@@ -269,7 +269,9 @@ export class StateHashCheck {
     if (this.#wrongBy !== null) return "wrong";
     if (this.#confirmed.slot >= this.#differedAt) return "sound";
     if (this.#standing === "diverged" || this.#divergedTicks >= PATIENCE_TICKS) return "diverged";
-    return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "maybeDiverged" : "diverged";
+    return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter))
+      ? "maybeDiverged"
+      : "diverged";
   }
 
   /**

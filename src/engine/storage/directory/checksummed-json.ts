@@ -21,7 +21,10 @@ export function writeChecksummed(
  * Reads and verifies a document that `writeChecksummed` wrote; null when the file does not exist. Throws
  * `SYNOD_ERR_CORRUPT`.
  */
-export function readChecksummed(fileSystem: FileSystem, path: string): Promise<Readonly<Record<string, unknown>> | null> {
+export function readChecksummed(
+  fileSystem: FileSystem,
+  path: string,
+): Promise<Readonly<Record<string, unknown>> | null> {
   return reread(() => fileSystem.readFile(path).then((bytes) => bytes && parseChecksummed(path, bytes)));
 }
 

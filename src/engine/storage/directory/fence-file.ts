@@ -9,7 +9,8 @@ import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
  * - `corrupt`: its data is damaged. Permanent.
  * - `copied`: its directory is a copy, or was restored from a backup. Permanent.
  * - `forked`: its log differs from the cluster's. Permanent, and only a person may delete the directory.
- * - `clusterIdMismatch`: it began a cluster alone, at an address that another cluster still lists. A restart checks again.
+ * - `clusterIdMismatch`: it began a cluster alone, at an address that another cluster still lists. A restart checks
+ *   again.
  * - `disk`: a write or sync failed, the directory has gone, or a user's code cannot rebuild the state. Ends with a
  *   restart, which syncs everything that it reads (rule 5b, sync what was read).
  */
@@ -26,7 +27,10 @@ export interface Fence {
 /** Saves the fence for the next start. Keeps the reason of an earlier fence. */
 export async function saveFence(fileSystem: FileSystem, directory: string, fence: Fence): Promise<void> {
   if ((await readFence(fileSystem, directory)) !== null) return;
-  const name = fence.kind === "clusterIdMismatch" ? CLUSTER_ID_MISMATCH_FILE : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
+  const name =
+    fence.kind === "clusterIdMismatch"
+      ? CLUSTER_ID_MISMATCH_FILE
+      : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
   await writeChecksummed(fileSystem, join(directory, name), { ...fence });
 }
 

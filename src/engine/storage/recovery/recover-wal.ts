@@ -5,7 +5,7 @@ import { corrupt, reread } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../directory/directory-layout.ts";
 import type { WalSize } from "../interface.ts";
 import type { SegmentHeader } from "../wal/segment-header.ts";
-import { type WalDirectory, withSegment } from "../wal/read-run.ts";
+import { type WalDirectory, withSegment } from "../wal/read-entries.ts";
 import type { WalSummary } from "../wal/wal-summary.ts";
 import { SegmentIndex } from "../wal/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";

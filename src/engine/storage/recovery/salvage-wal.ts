@@ -2,7 +2,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import { isDamage } from "../errors.ts";
 import { segmentNumbers } from "../directory/directory-layout.ts";
 import { readBatch } from "../wal/batch-codec.ts";
-import { contentsOf, type WalDirectory, withSegment } from "../wal/read-run.ts";
+import { contentsOf, type WalDirectory, withSegment } from "../wal/read-entries.ts";
 import { SECTOR_BYTES } from "../wal/sector.ts";
 import type { FileHandle } from "../interface.ts";
 import { WalSummary } from "../wal/wal-summary.ts";

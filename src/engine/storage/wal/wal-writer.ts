@@ -7,7 +7,7 @@ import { type Batch, batchBytes, encodeBatch, type WalPosition } from "./batch-c
 import { join, segmentName } from "../directory/directory-layout.ts";
 import type { DurableWriter, FileHandle, StorageListener, WriteDone } from "../interface.ts";
 import type { WalSummary } from "./wal-summary.ts";
-import type { WalDirectory } from "./read-run.ts";
+import type { WalDirectory } from "./read-entries.ts";
 import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.ts";
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
 import { isNoSpace } from "../errors.ts";

@@ -4,7 +4,7 @@ import { slot } from "../../../paxos/ids.ts";
 import type { PeerCalls } from "../../../engine/bootstrap/joiner.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import type { Host, Surroundings } from "./host.ts";
-import type { Membership } from "../../../engine/cluster/membership.ts";
+import type { Membership } from "../../../engine/cluster/membership-interface.ts";
 
 const TIMEOUT_MS = 5_000;
 

@@ -12,7 +12,7 @@ import type { World } from "../world.ts";
 import { membershipOf, simulatedCalls } from "./calls.ts";
 import { LifetimeCluster } from "./cluster.ts";
 import { type Flags, Host, type Surroundings } from "./host.ts";
-import type { Membership } from "../../../engine/cluster/membership.ts";
+import type { Membership } from "../../../engine/cluster/membership-interface.ts";
 import { type StoreComputer, storeProgram } from "../store-program.ts";
 
 const LINKS = { latencyMs: 0.5, jitterMs: 2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };

@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
+import { checkNamed } from "../../../engine/member/admin/bootstrap-check.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { Report } from "../../../engine/bootstrap/preconditions.ts";
 import { MemberStart } from "../../../engine/bootstrap/member-start.ts";
@@ -21,7 +21,7 @@ import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
 import type { World } from "../world.ts";
-import type { Membership } from "../../../engine/cluster/membership.ts";
+import type { Membership } from "../../../engine/cluster/membership-interface.ts";
 import type { StoreComputer } from "../store-program.ts";
 
 export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyBootstraps">;

@@ -13,7 +13,7 @@ import {
   type RecordedResult,
   RESULT_PART_BYTES,
   writeRecordedResult,
-} from "../../engine/state/recorded-result.ts";
+} from "../../engine/state/deduplication/recorded-result.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import { STORE_RESULTS, type StoreResult } from "../results.ts";
 

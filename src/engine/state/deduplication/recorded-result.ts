@@ -1,7 +1,7 @@
-import type { ByteReader } from "../../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../../base/codec/byte-writer.ts";
-import type { Digest } from "../../base/codec/digest.ts";
-import type { Result, ResultRules } from "../state-machine.ts";
+import type { ByteReader } from "../../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import type { Digest } from "../../../base/codec/digest.ts";
+import type { Result, ResultRules } from "../../state-machine.ts";
 
 /** The approximate size of a recorded result, and of each part of it, in bytes. */
 export const RESULT_PART_BYTES = 112;

@@ -5,11 +5,11 @@ import type { Action, Notice, Plan } from "../plan/actions.ts";
 import type { Observed } from "../plan/observed.ts";
 import { cannotShare } from "../plan/share-connect.ts";
 import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import { Actor, type ActorOptions } from "./act.ts";
+import { Actor, type ActorOptions } from "./execute-action.ts";
 import { describeAction } from "./describe-action.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 
-export interface CarryOutOptions extends ActorOptions {
+export interface ExecutePlanOptions extends ActorOptions {
   readonly leaderConfigMap: LeaderConfigMap;
   readonly onEvent: (text: EventText) => void;
   readonly onAction?: (action: Action["type"], outcome: "ok" | "failed") => void;
@@ -26,7 +26,7 @@ export interface Outcome {
 }
 
 /** Makes all writes of a pass: the leader, the status and the actions. Each is tried even if another fails. */
-export async function carryOut(options: CarryOutOptions, observed: Observed, plan: Plan): Promise<Outcome> {
+export async function executePlan(options: ExecutePlanOptions, observed: Observed, plan: Plan): Promise<Outcome> {
   const outcome: Outcome = { done: [], notices: [...plan.notices], errors: [], rejection: observed.rejection };
   const failed = (error: unknown): void => void outcome.errors.push(error);
   if (plan.leader) await options.leaderConfigMap.publish(observed.cluster, plan.leader).catch(failed);
@@ -36,7 +36,11 @@ export async function carryOut(options: CarryOutOptions, observed: Observed, pla
 }
 
 /** Server-side apply removes the fields that the new status no longer has. */
-async function writeStatus(options: CarryOutOptions, { cluster }: Observed, status: PaxosClusterStatus): Promise<void> {
+async function writeStatus(
+  options: ExecutePlanOptions,
+  { cluster }: Observed,
+  status: PaxosClusterStatus,
+): Promise<void> {
   const { apiVersion, kind } = cluster;
   const { namespace, name, uid } = cluster.metadata;
   options.assertHeld();
@@ -56,7 +60,12 @@ function gistOf({ type, status, reason, message }: Condition): string {
  * Runs the actions until one fails. A rejection by the API server does not stop the others: a volume that cannot grow
  * must not keep a lost member from being replaced.
  */
-async function runActions(options: CarryOutOptions, observed: Observed, actions: readonly Action[], outcome: Outcome) {
+async function runActions(
+  options: ExecutePlanOptions,
+  observed: Observed,
+  actions: readonly Action[],
+  outcome: Outcome,
+) {
   const actor = new Actor(options, observed);
   let rejection: Observed["rejection"] = null;
   for (const action of actions) {
@@ -91,7 +100,7 @@ function mayClear({ outcome, serverMessage }: KubeError): boolean {
   return outcome === "webhookFailed" || (outcome === "forbidden" && /\bquota: |Unauthorized/.test(serverMessage));
 }
 
-function reportFailure({ onEvent }: CarryOutOptions, { type }: Action, error: unknown): void {
+function reportFailure({ onEvent }: ExecutePlanOptions, { type }: Action, error: unknown): void {
   if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable") || isTransient(error)) return;
   const message = `${type} failed and will be retried. ${error.code}: ${error.message}`;
   onEvent({ type: "Warning", reason: "ActionFailed", action: type, message });

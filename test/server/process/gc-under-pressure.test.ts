@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { collectUnderPressure } from "../../../src/server/process/collect-under-pressure.ts";
+import { collectUnderPressure } from "../../../src/server/process/gc-under-pressure.ts";
 
 const MIB = 1024 * 1024;
 const LIMIT_MIB = 512;

@@ -1,6 +1,8 @@
-import { LIMITS } from "../../base/limits.ts";
+import { LIMITS } from "../../../base/limits.ts";
 
-/** The largest `sessionWindow`. A session with that many parts, plus the largest result, fits in one snapshot record. */
+/**
+ * The largest `sessionWindow`. A session with that many parts, plus the largest result, fits in one snapshot record.
+ */
 export const MAX_SESSION_WINDOW = 8192;
 
 /** All members of a cluster must use the same limits. Otherwise their states diverge. */

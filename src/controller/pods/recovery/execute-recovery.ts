@@ -11,7 +11,7 @@ import { replaceVolume } from "./jobs.ts";
 import type { Target } from "../target.ts";
 
 /** Prepares all volumes for the new cluster. Each step finds out what is left to do, so a repeat just runs them all. */
-export async function carryOut(target: Target, recovery: Recovery, progress: Progress): Promise<void> {
+export async function executeRecovery(target: Target, recovery: Recovery, progress: Progress): Promise<void> {
   const { first } = recovery;
   await progress("stopping the members", (report) => target.until(report, (now) => stop(target, now, recovery)));
   await progress("preparing the claims", (report) => target.until(report, (now) => renewClaims(target, now, recovery)));

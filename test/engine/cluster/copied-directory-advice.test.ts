@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { explainOldCopies } from "../../../src/engine/cluster/old-copies.ts";
+import { explainOldCopies } from "../../../src/engine/cluster/copied-directory-advice.ts";
 
 const VOTERS = ["a", "b", "c"].map((name) => ({ id: name, name }));
 const intact = (name: string, chosen: number) => ({ id: name, name, chosen, fence: null });

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { firstInOrder } from "../../src/store/first-in-order.ts";
+import { partialSort } from "../../src/store/partial-sort.ts";
 import { finish } from "../../src/store/steps.ts";
 
 test("it returns what a stable sort returns, cut at the limit", () => {
@@ -9,7 +9,7 @@ test("it returns what a stable sort returns, cut at the limit", () => {
     fc.property(fc.array(fc.nat(9), { maxLength: 100, size: "max" }), limits, (ranks, limit) => {
       const items = ranks.map((rank, index) => ({ rank, index }));
       const compare = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
-      expect(finish(firstInOrder(items, limit, compare, () => 500))).toEqual(items.toSorted(compare).slice(0, limit));
+      expect(finish(partialSort(items, limit, compare, () => 500))).toEqual(items.toSorted(compare).slice(0, limit));
     }),
     { numRuns: 500 },
   );
@@ -22,7 +22,7 @@ test.each([1, 1_000])("a step makes few comparisons that each cost %d", (cost) =
     spent += cost;
     return a - b;
   };
-  const steps = firstInOrder(items, Infinity, compare, () => cost);
+  const steps = partialSort(items, Infinity, compare, () => cost);
   let most = 0;
   for (; steps.next().done !== true; spent = 0) most = Math.max(most, spent);
   expect(Math.max(most, spent)).toBeLessThan(10_000);

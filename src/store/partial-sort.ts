@@ -8,7 +8,7 @@ const COST_PER_STEP = bound("costPerStep", 8_192);
  * The first `limit` items in the order of `compare`. It is a merge sort, so ties keep their order. `costOf` bounds the
  * cost of comparing an item with any other, where comparing two numbers costs 1.
  */
-export function* firstInOrder<T>(
+export function* partialSort<T>(
   items: readonly T[],
   limit: number,
   compare: (left: T, right: T) => number,

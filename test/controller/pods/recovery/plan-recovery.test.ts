@@ -14,8 +14,8 @@ import {
   sortVolumes,
   type Survivor,
   unconfirmed,
-} from "../../../../src/controller/pods/recovery/decide.ts";
-import type { Answer, Survey } from "../../../../src/controller/pods/recovery/survey.ts";
+} from "../../../../src/controller/pods/recovery/plan-recovery.ts";
+import type { Answer, Inspection } from "../../../../src/controller/pods/recovery/inspect-cluster.ts";
 import { claim, CLUSTER, nodes, observe, pod, voter } from "../../plan/observation.ts";
 import { NEW_CLUSTER, resource, withRecovery } from "../../plan/resource.ts";
 
@@ -26,11 +26,11 @@ const EMPTY = { id: "new", cluster: null };
 const COPIED = { fence: { kind: "copied" } };
 const DEAD = { nodes: nodes("abc", { 1: { ready: false }, 2: null }) };
 
-const claims = (changes: object = {}): Survey["claims"] =>
+const claims = (changes: object = {}): Inspection["claims"] =>
   ALL.map((each) => ({ ...claim(each), movable: false, ...changes }));
 
 /** Three members without a leader. Those in `answers` answer. */
-function surveyOf(answers: readonly object[], changes: Partial<Survey> = {}): Survey {
+function inspectionOf(answers: readonly object[], changes: Partial<Inspection> = {}): Inspection {
   const usual = {
     cluster: CLUSTER,
     fence: null,
@@ -57,38 +57,43 @@ function outcome(decide: () => unknown): string {
   }
 }
 
-it.each<[string, Survey, Partial<Request>, string]>([
-  ["a member is ready", surveyOf([READY], DEAD), {}, "a quorum works"],
-  ["an election runs", surveyOf([{}, {}, EMPTY]), {}, "can elect a leader"],
-  ["no tunnel works", surveyOf([]), {}, "A quorum may work"],
-  ["one tunnel fails", surveyOf([{}, EMPTY]), {}, "do not answer: demo-2."],
-  ["two volumes are empty", surveyOf([EMPTY, EMPTY, {}]), {}, "lost [] off []"],
-  ["two volumes are old copies", surveyOf([COPIED, {}, COPIED]), {}, "lost [] off []"],
-  ["all members crash", surveyOf([], { pods: ALL.map((each) => pod(each, { running: false })) }), {}, "lost [] off []"],
-  ["two nodes are dead", surveyOf([{}], DEAD), {}, "lost [1,2] off [node-1,node-2]"],
-  ["claims are pinned to dead nodes", surveyOf([], { ...DEAD, pods: [] }), {}, "lost [1,2]"],
+it.each<[string, Inspection, Partial<Request>, string]>([
+  ["a member is ready", inspectionOf([READY], DEAD), {}, "a quorum works"],
+  ["an election runs", inspectionOf([{}, {}, EMPTY]), {}, "can elect a leader"],
+  ["no tunnel works", inspectionOf([]), {}, "A quorum may work"],
+  ["one tunnel fails", inspectionOf([{}, EMPTY]), {}, "do not answer: demo-2."],
+  ["two volumes are empty", inspectionOf([EMPTY, EMPTY, {}]), {}, "lost [] off []"],
+  ["two volumes are old copies", inspectionOf([COPIED, {}, COPIED]), {}, "lost [] off []"],
+  [
+    "all members crash",
+    inspectionOf([], { pods: ALL.map((each) => pod(each, { running: false })) }),
+    {},
+    "lost [] off []",
+  ],
+  ["two nodes are dead", inspectionOf([{}], DEAD), {}, "lost [1,2] off [node-1,node-2]"],
+  ["claims are pinned to dead nodes", inspectionOf([], { ...DEAD, pods: [] }), {}, "lost [1,2]"],
   [
     "volumes can leave dead nodes",
-    surveyOf([], { ...DEAD, pods: [], claims: claims({ movable: true }) }),
+    inspectionOf([], { ...DEAD, pods: [], claims: claims({ movable: true }) }),
     {},
     "lost []",
   ],
-  ["a member on a dead node answers", surveyOf([{}, EMPTY], DEAD), {}, "demo-1 still answers"],
-  ["a ready node is called off", surveyOf([{}]), { nodesOff: ["node-1"] }, "reports node-1 as ready"],
-  ["nodes are unreadable", surveyOf([{}], { nodes: null }), {}, "name those with --nodes-off"],
+  ["a member on a dead node answers", inspectionOf([{}, EMPTY], DEAD), {}, "demo-1 still answers"],
+  ["a ready node is called off", inspectionOf([{}]), { nodesOff: ["node-1"] }, "reports node-1 as ready"],
+  ["nodes are unreadable", inspectionOf([{}], { nodes: null }), {}, "name those with --nodes-off"],
   [
     "unreadable nodes are named",
-    surveyOf([{}, EMPTY], { nodes: null }),
+    inspectionOf([{}, EMPTY], { nodes: null }),
     { nodesOff: ["node-2"] },
     "lost [2] off [node-2]",
   ],
-  ["a volume is given up", surveyOf([{}, EMPTY, EMPTY]), { without: ["demo-1"] }, "lost [1] off []"],
-  ["a name is mistyped", surveyOf([]), { without: ["demo1"] }, "no such member"],
-  ["claims are being deleted", surveyOf([], { claims: claims({ terminating: true }) }), {}, "would destroy"],
-])("decides whether to recover when %s", (_name, survey, flags, expected) => {
+  ["a volume is given up", inspectionOf([{}, EMPTY, EMPTY]), { without: ["demo-1"] }, "lost [1] off []"],
+  ["a name is mistyped", inspectionOf([]), { without: ["demo1"] }, "no such member"],
+  ["claims are being deleted", inspectionOf([], { claims: claims({ terminating: true }) }), {}, "would destroy"],
+])("decides whether to recover when %s", (_name, inspection, flags, expected) => {
   const decide = (): string => {
-    const volumes = sortVolumes(survey, { ...RECOVER, ...flags });
-    requireLostQuorum(survey, volumes);
+    const volumes = sortVolumes(inspection, { ...RECOVER, ...flags });
+    requireLostQuorum(inspection, volumes);
     return `lost [${volumes.lost.map(({ ordinal }) => ordinal)}] off [${volumes.nodesOff}]`;
   };
   expect(outcome(decide)).toContain(expected);
@@ -121,8 +126,8 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
     risks: [],
   };
   const all = directories.map((directory, ordinal) => ({ ...usual, ordinal, member: `demo-${ordinal}`, ...directory }));
-  const survey = surveyOf([], { cluster: withRecovery(resource(), { command: "backup restore" }) });
-  expect(outcome(() => bestSurvivor(survey, all, from).member)).toContain(expected);
+  const inspection = inspectionOf([], { cluster: withRecovery(resource(), { command: "backup restore" }) });
+  expect(outcome(() => bestSurvivor(inspection, all, from).member)).toContain(expected);
 });
 
 describe("a second run", () => {
@@ -130,28 +135,28 @@ describe("a second run", () => {
   const old = { cluster: withRecovery(resource(), { cluster: CLUSTER, written: true, kept: keptName(-7_200_000) }) };
   const done = { cluster: withRecovery(resource(), { cluster: CLUSTER, written: true }) };
 
-  it.each<[string, Survey, Partial<Request>, string]>([
-    ["continues", surveyOf([], begun), {}, "same plan"],
-    ["refuses other options", surveyOf([], begun), { from: "demo-1" }, "is unfinished"],
-    ["starts over on request", surveyOf([], begun), { startOver: true }, "new plan"],
-    ["does not wait for a node that has died since", surveyOf([], { ...begun, ...DEAD }), {}, "--start-over"],
+  it.each<[string, Inspection, Partial<Request>, string]>([
+    ["continues", inspectionOf([], begun), {}, "same plan"],
+    ["refuses other options", inspectionOf([], begun), { from: "demo-1" }, "is unfinished"],
+    ["starts over on request", inspectionOf([], begun), { startOver: true }, "new plan"],
+    ["does not wait for a node that has died since", inspectionOf([], { ...begun, ...DEAD }), {}, "--start-over"],
     [
       "continues without the nodes of its plan",
-      surveyOf([], { ...DEAD, cluster: withRecovery(resource(), { nodesOff: ["node-1", "node-2"] }) }),
+      inspectionOf([], { ...DEAD, cluster: withRecovery(resource(), { nodesOff: ["node-1", "node-2"] }) }),
       {},
       "same plan",
     ],
-    ["waits for the first start", surveyOf([], { ...done, bootstrap: null }), {}, "same plan"],
-    ["leaves a working cluster alone", surveyOf([READY], done), {}, "same plan"],
-    ["does not report an old run as its own", surveyOf([READY], old), {}, "over an hour ago"],
-    ["handles the next disaster after an old run", surveyOf([{}, EMPTY, EMPTY], old), {}, "new plan"],
-    ["leaves it alone in an election", surveyOf([{}, {}], done), {}, "same plan"],
-    ["does not trust a ready pod that is silent", surveyOf([], { ...done, pods: [pod(0)] }), {}, "do not answer"],
-    ["handles the next disaster", surveyOf([{}, EMPTY, EMPTY], done), {}, "new plan"],
-    ["counts no removed member", surveyOf([{ role: "removed" }, { role: "removed" }], done), {}, "new plan"],
-    ["handles another request", surveyOf([READY], done), { verb: "backup restore" }, "new plan"],
-  ])("%s", (_name, survey, flags, expected) => {
-    expect(outcome(() => (repeated(survey, { ...RECOVER, ...flags }, 0) ? "same plan" : "new plan"))).toContain(
+    ["waits for the first start", inspectionOf([], { ...done, bootstrap: null }), {}, "same plan"],
+    ["leaves a working cluster alone", inspectionOf([READY], done), {}, "same plan"],
+    ["does not report an old run as its own", inspectionOf([READY], old), {}, "over an hour ago"],
+    ["handles the next disaster after an old run", inspectionOf([{}, EMPTY, EMPTY], old), {}, "new plan"],
+    ["leaves it alone in an election", inspectionOf([{}, {}], done), {}, "same plan"],
+    ["does not trust a ready pod that is silent", inspectionOf([], { ...done, pods: [pod(0)] }), {}, "do not answer"],
+    ["handles the next disaster", inspectionOf([{}, EMPTY, EMPTY], done), {}, "new plan"],
+    ["counts no removed member", inspectionOf([{ role: "removed" }, { role: "removed" }], done), {}, "new plan"],
+    ["handles another request", inspectionOf([READY], done), { verb: "backup restore" }, "new plan"],
+  ])("%s", (_name, inspection, flags, expected) => {
+    expect(outcome(() => (repeated(inspection, { ...RECOVER, ...flags }, 0) ? "same plan" : "new plan"))).toContain(
       expected,
     );
   });
@@ -163,17 +168,17 @@ it.each([
   [[READY, {}, READY], "for demo-1 to"],
   [[READY, READY, { ...READY, cluster: NEW_CLUSTER }], "for demo-2 to"],
 ])("succeeds only when each member serves the new cluster: %#", (answers, expected) => {
-  expect(String(unconfirmed(surveyOf(answers), { cluster: CLUSTER }))).toContain(expected);
+  expect(String(unconfirmed(inspectionOf(answers), { cluster: CLUSTER }))).toContain(expected);
 });
 
 it("drops a plan if a node has died, a quorum has written, or the state was replaced since", () => {
   const later = [
-    surveyOf([{}]),
-    surveyOf([{}], DEAD),
-    surveyOf([{ chosen: 6 }]),
-    surveyOf([{}], { bootstrap: { uid: "", cluster: NEW_CLUSTER, voters: [] } }),
+    inspectionOf([{}]),
+    inspectionOf([{}], DEAD),
+    inspectionOf([{ chosen: 6 }]),
+    inspectionOf([{}], { bootstrap: { uid: "", cluster: NEW_CLUSTER, voters: [] } }),
   ];
-  expect(later.map((now) => isUnchanged(surveyOf([{}]), now, RECOVER))).toEqual([true, false, false, false]);
+  expect(later.map((now) => isUnchanged(inspectionOf([{}]), now, RECOVER))).toEqual([true, false, false, false]);
 });
 
 it("restores the cluster's own archive by default, and lets options replace the point of restoreFrom", () => {
@@ -188,7 +193,7 @@ it("restores the cluster's own archive by default, and lets options replace the 
 });
 
 it("restores to a volume on the node of the archive's volume, or to a new one", () => {
-  const volumes = sortVolumes(surveyOf([]), RECOVER);
+  const volumes = sortVolumes(inspectionOf([]), RECOVER);
   expect([null, "node-2", "node-7"].map((node) => firstOrdinal(volumes, node))).toEqual([0, 2, 3]);
 });
 
@@ -200,7 +205,7 @@ it("adopts archived rules only in place of defaults that differ", () => {
 });
 
 it("says which writes a restore loses, and whether its state comes from another cluster", () => {
-  const found = surveyOf([{ revision: 70 }, { revision: 90 }, { ...EMPTY, revision: null }]);
+  const found = inspectionOf([{ revision: 70 }, { revision: 90 }, { ...EMPTY, revision: null }]);
   expect(lostWrites(found, { cluster: `${CLUSTER}.2`, revision: 41 })).toMatch(/after revision 41 .* revision 90\.$/);
   expect(lostWrites(found, { cluster: NEW_CLUSTER, revision: 41 })).toMatch(
     `another cluster. All writes of the present cluster, ${CLUSTER},`,
@@ -209,6 +214,8 @@ it("says which writes a restore loses, and whether its state comes from another 
 
 it("advises a restore only as far as the spec has an archive", () => {
   const withArchive = { cluster: resource({ backup: { claimName: "backups" } }) };
-  expect(() => bestSurvivor(surveyOf([]), [])).toThrow("If you have a backup, name it in spec.restoreFrom");
-  expect(() => bestSurvivor(surveyOf([], withArchive), [])).toThrow('To restore a backup, run "synod backup restore');
+  expect(() => bestSurvivor(inspectionOf([]), [])).toThrow("If you have a backup, name it in spec.restoreFrom");
+  expect(() => bestSurvivor(inspectionOf([], withArchive), [])).toThrow(
+    'To restore a backup, run "synod backup restore',
+  );
 });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { checkNamed } from "../../../../src/engine/member/membership/bootstrap-check.ts";
+import { checkNamed } from "../../../../src/engine/member/admin/bootstrap-check.ts";
 import { memberId, slot } from "../../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { bootstrappedAt } from "../../../../src/engine/storage/directory/origin.ts";

@@ -8,7 +8,9 @@ const DRAIN_POLL_MS = 5;
 /** The lowest write rate that a shutdown allows for, when it takes the final snapshot of an application's state. */
 const SLOWEST_SNAPSHOT_BYTES_PER_MS = 2_000;
 
-/** A leader hands over to the most up-to-date voter. Resolves when that one serves, the transfer fails, or time is up. */
+/**
+ * A leader hands over to the most up-to-date voter. Resolves when that one serves, the transfer fails, or time is up.
+ */
 export async function handOver(member: Member): Promise<void> {
   if (!member.leads || !member.transferLeadership(null, { stopping: true })) return;
   const { promise, resolve } = Promise.withResolvers<void>();

@@ -14,20 +14,20 @@ export type Answer = Pick<
   "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "revision" | "health" | "configuration"
 >;
 
-export interface SurveyedClaim extends ObservedClaim {
+export interface InspectedClaim extends ObservedClaim {
   /** Whether its volume is known to follow a pod to another node. */
   readonly movable: boolean;
 }
 
 /** All that the decisions know about a cluster before they read its volumes. */
-export interface Survey extends Pick<Observed, "cluster" | "pods" | "nodes" | "bootstrap"> {
-  readonly claims: readonly SurveyedClaim[];
+export interface Inspection extends Pick<Observed, "cluster" | "pods" | "nodes" | "bootstrap"> {
+  readonly claims: readonly InspectedClaim[];
   /** Only from the members that answered. */
   readonly answers: readonly Answer[];
 }
 
 /** Reads the cluster's objects, and asks its members through the API server. */
-export async function survey(target: Target): Promise<Survey> {
+export async function inspectCluster(target: Target): Promise<Inspection> {
   const { client } = target;
   const cluster = await target.read();
   const { pods, bootstrap, keys } = await observeObjects(client, cluster);

@@ -5,7 +5,9 @@ import { ALL_KEYS } from "./key-range.ts";
 import { MAX_VALUE_BYTES } from "./limits.ts";
 import { type KeyRecord, NO_LEASE } from "./records.ts";
 
-/** A counter stops counting at 2^53, so it needs room. A backup may hold more than an import, which goes on counting. */
+/**
+ * A counter stops counting at 2^53, so it needs room. A backup may hold more than an import, which goes on counting.
+ */
 export const MAX_IMPORTED_COUNTER = 2 ** 52;
 export const MAX_RESTORED_COUNTER = 2 ** 52 + 2 ** 51;
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { keepRunning, type Reopening } from "../../../src/server/process/keep-running.ts";
+import { keepRunning, type Reopening } from "../../../src/server/process/restart-loop.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Scratch } from "../../harness/program.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";

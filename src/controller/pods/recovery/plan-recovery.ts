@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { badRequest } from "../../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../../base/limits.ts";
-import { ordinalsBelow } from "../../plan/situation.ts";
+import { ordinalsBelow } from "../../plan/cluster-state.ts";
 import { rulesOnKubernetes } from "../../credentials/restored-access.ts";
 import { accessRules, declaredAccess } from "../../resource/access.ts";
 import { podName } from "../../resource/names.ts";
@@ -10,7 +10,7 @@ import type { PaxosCluster, RestoreSpec } from "../../resource/paxos-cluster.ts"
 import { type Recovery, recoveryOf } from "../../resource/recovery.ts";
 import { majorityOf } from "../../../paxos/configuration.ts";
 import type { ArchiveReport, DirectoryReport } from "../../backup-jobs/tasks.ts";
-import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
+import type { Answer, Inspection, InspectedClaim } from "./inspect-cluster.ts";
 import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
 
@@ -28,7 +28,7 @@ export interface Request {
   readonly startOver?: boolean;
 }
 
-export interface Volume extends SurveyedClaim {
+export interface Volume extends InspectedClaim {
   readonly member: string;
 }
 
@@ -52,7 +52,7 @@ export function keptName(timeMs: number): string {
 
 /** The recovery that this request repeats, or null if it needs a new plan. */
 export function repeated(
-  { cluster, bootstrap, pods, nodes, answers }: Survey,
+  { cluster, bootstrap, pods, nodes, answers }: Inspection,
   request: Request,
   nowMs: number,
 ): Recovery | null {
@@ -98,7 +98,7 @@ export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): s
 
 /** The status outlives a dead controller. So this is null only if each member says now that it serves. */
 export function unconfirmed(
-  { cluster: { metadata, spec }, answers }: Survey,
+  { cluster: { metadata, spec }, answers }: Inspection,
   { cluster }: Pick<Recovery, "cluster">,
 ): string | null {
   const missing = ordinalsBelow(spec.replicas)
@@ -112,7 +112,7 @@ function isSound({ cluster, fence, role }: Answer): boolean {
 }
 
 /** Tells the volumes that a job can reach from those that the new cluster must do without. */
-export function sortVolumes({ cluster, pods, claims, nodes, answers }: Survey, request: Request): Volumes {
+export function sortVolumes({ cluster, pods, claims, nodes, answers }: Inspection, request: Request): Volumes {
   const { nodesOff: named = [], without = [] } = request;
   const nodeOfPod = (name: string): string | null => pods.find((pod) => pod.name === name)?.node ?? null;
   const volumes = claims.map((claim) => {
@@ -143,7 +143,7 @@ export function sortVolumes({ cluster, pods, claims, nodes, answers }: Survey, r
 }
 
 /** A member that runs but does not answer counts as a working voter: a broken tunnel is no lost quorum. */
-export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff }: Volumes): void {
+export function requireLostQuorum({ cluster, pods, answers }: Inspection, { nodesOff }: Volumes): void {
   const ready = answers.find(({ health }) => health.ready);
   if (ready !== undefined)
     throw badRequest(`${ready.name} is ready, so a quorum works. The controller replaces lost members by itself.`);
@@ -168,7 +168,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
 }
 
 /** The directory that holds the most of the cluster's log. */
-export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: string): Survivor {
+export function bestSurvivor(found: Inspection, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
   const present = named.filter((each) => each.cluster === presentCluster(found));
   // An abandoned plan leaves a cluster with higher revisions. It may hold the best state, or an early point.
@@ -191,12 +191,12 @@ export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: str
 }
 
 /** The id of the cluster that the command ends, if one has started. */
-export function presentCluster({ cluster, bootstrap }: Survey): string | undefined {
+export function presentCluster({ cluster, bootstrap }: Inspection): string | undefined {
   return bootstrap?.cluster ?? cluster.status?.clusterId;
 }
 
 /** Says which writes of the present cluster a restore of `point` loses. */
-export function lostWrites(found: Survey, point: Pick<ArchiveReport, "cluster" | "revision">): string {
+export function lostWrites(found: Inspection, point: Pick<ArchiveReport, "cluster" | "revision">): string {
   const present = presentCluster(found);
   if (present === undefined) return "All writes that this state lacks are lost.";
   const revisions = found.answers
@@ -242,12 +242,12 @@ export function rulesToAdopt(cluster: PaxosCluster, archived: ArchiveReport["rul
   return isDeepStrictEqual(rules, rulesOnKubernetes(accessRules(cluster))) ? undefined : rules;
 }
 
-/** Whether a plan that was made for one survey is still right for another. */
-export function isUnchanged(before: Survey, now: Survey, request: Request): boolean {
-  const gist = (survey: Survey): unknown => {
-    const { usable, lost, nodesOff } = sortVolumes(survey, request);
+/** Whether a plan that was made for one inspection is still right for another. */
+export function isUnchanged(before: Inspection, now: Inspection, request: Request): boolean {
+  const gist = (inspection: Inspection): unknown => {
+    const { usable, lost, nodesOff } = sortVolumes(inspection, request);
     // Somebody else may have finished a whole recovery meanwhile, and that leaves no record.
-    const ids = [survey.cluster.metadata.uid, presentCluster(survey)];
+    const ids = [inspection.cluster.metadata.uid, presentCluster(inspection)];
     return [ids, nodesOff, usable.map(({ uid }) => uid), lost.map(({ uid }) => uid)];
   };
   const advanced = now.answers.some((a) => before.answers.some((b) => a.id === b.id && a.chosen > b.chosen));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import { MemberRequests } from "../../../../src/engine/member/membership/member-requests.ts";
+import { MemberRequests } from "../../../../src/engine/member/admin/member-requests.ts";
 import { waitMs } from "../../../../src/engine/member/request-timeouts.ts";
 import type { Configuration } from "../../../../src/paxos/configuration.ts";
 import { type MemberId, slot } from "../../../../src/paxos/ids.ts";

@@ -1,5 +1,5 @@
 /** For files that only inform. A full or failing disk must not end the manager, because its nodes would end with it. */
-export function ifPossible(write: () => unknown): void {
+export function bestEffort(write: () => unknown): void {
   try {
     write();
   } catch (error) {

@@ -1,5 +1,5 @@
 import type { Logger } from "pino";
-import { drain, handOver } from "../../engine/member/shutdown.ts";
+import { drain, handOver } from "../../engine/member/graceful-shutdown.ts";
 import type { PinnedDirectory } from "../../engine/storage/disk/pinned-directory.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
 import type { Api } from "../http/server.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Member } from "../../../src/engine/member/member.ts";
-import { drain, handOver, shutdownMs } from "../../../src/engine/member/shutdown.ts";
+import { drain, handOver, shutdownMs } from "../../../src/engine/member/graceful-shutdown.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { put } from "../../store/helpers.ts";
 import { fake } from "./fake.ts";

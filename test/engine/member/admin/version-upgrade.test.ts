@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VersionUpgrade } from "../../../../src/engine/member/membership/version-upgrade.ts";
+import { VersionUpgrade } from "../../../../src/engine/member/admin/version-upgrade.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import { MemberStatus } from "../../../../src/engine/member/status.ts";
 import { tooNewError } from "../../../../src/engine/member/writes/write-admission.ts";

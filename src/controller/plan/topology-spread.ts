@@ -4,7 +4,7 @@ import { podName, ZONE_LABEL } from "../resource/names.ts";
 import { podTemplate } from "../manifests/pod-template.ts";
 import { nodeOf } from "./nodes.ts";
 import type { Observed, ObservedNode } from "./observed.ts";
-import { ordinalsBelow } from "./situation.ts";
+import { ordinalsBelow } from "./cluster-state.ts";
 import { cannotTell, holds, type Verdict } from "./step.ts";
 
 type Layout = Pick<Observed, "cluster" | "pods" | "claims" | "nodes">;

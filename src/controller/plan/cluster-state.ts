@@ -6,7 +6,7 @@ import { recovering } from "./recovery.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 
 /** One observation, with the facts that every part of the plan derives from it. */
-export interface Situation {
+export interface ClusterState {
   readonly observed: Observed;
   readonly name: string;
   /** The desired number of members. Always taken from the resource, never from the live objects. 0 means stop. */
@@ -25,7 +25,7 @@ export interface Situation {
   readonly stable: ObservedConfiguration | null;
 }
 
-export function situationOf(observed: Observed): Situation {
+export function clusterStateOf(observed: Observed): ClusterState {
   const { name } = observed.cluster.metadata;
   const desired = recovering(observed) === null ? observed.cluster.spec.replicas : 0;
   const pods = new Map(observed.pods.map((pod) => [pod.ordinal, pod]));
@@ -92,20 +92,20 @@ export function byOrdinal(pods: readonly ObservedPod[]): ObservedPod[] {
  * voter and the learner.
  */
 export function configuredAt(
-  situation: Situation,
+  clusterState: ClusterState,
   configuration: ObservedConfiguration,
   ordinal: number,
 ): readonly ConfiguredMember[] {
-  return configuration.members.filter((member) => podOrdinalOf(situation.name, member) === ordinal);
+  return configuration.members.filter((member) => podOrdinalOf(clusterState.name, member) === ordinal);
 }
 
 /** Whether the bootstrap record lists this member id. */
-export function isInitialMember({ observed: { bootstrap } }: Situation, memberId: string): boolean {
+export function isInitialMember({ observed: { bootstrap } }: ClusterState, memberId: string): boolean {
   return bootstrap !== null && bootstrap.voters.some((voter) => voter.id === memberId);
 }
 
 /** Whether the member's volume belongs to another cluster. */
-export function isForeign({ clusterId }: Situation, { cluster }: ObservedMember): boolean {
+export function isForeign({ clusterId }: ClusterState, { cluster }: ObservedMember): boolean {
   return cluster !== null && clusterId !== null && cluster !== clusterId;
 }
 
@@ -116,7 +116,7 @@ export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs"
 }
 
 /** How long the Quorate condition has had one of these statuses, in milliseconds. The time of a stop does not count. */
-export function quorumLostMs({ observed: { cluster, nowMs } }: Situation, statuses: readonly string[]): number {
+export function quorumLostMs({ observed: { cluster, nowMs } }: ClusterState, statuses: readonly string[]): number {
   const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
   if (quorate === undefined || !statuses.includes(quorate.status) || quorate.reason === "Stopped") return 0;
   return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));

@@ -1,9 +1,9 @@
-import type { ByteReader } from "../../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { utf8 } from "../../base/codec/utf8.ts";
-import type { Result, ResultRules } from "../state-machine.ts";
+import type { ByteReader } from "../../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import { utf8 } from "../../../base/codec/utf8.ts";
+import type { Result, ResultRules } from "../../state-machine.ts";
 import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult } from "./recorded-result.ts";
-import { readOwnerName } from "./sender.ts";
+import { readOwnerName } from "../sender.ts";
 
 /** The minimum size of a recorded result with its sequence number. */
 const MIN_RESULT_BYTES = 17;

@@ -14,7 +14,7 @@ const POLL_MS = 10;
  * The caller must hold the directory's lock. The pid may belong to another program by now, so a process counts only if
  * its command line names a node's data directory in `directory`. Returns the pids that were killed.
  */
-export async function endLeftovers(directory: DevDirectory): Promise<number[]> {
+export async function killOrphans(directory: DevDirectory): Promise<number[]> {
   const ours: number[] = [];
   for (const { name, pid } of recordedNodes(directory)) {
     if ((await commandLine(pid)).includes(directory.dataOf(name))) ours.push(pid);

@@ -1,19 +1,19 @@
-import { Shares } from "../../base/shares.ts";
-import type { Digest } from "../../base/codec/digest.ts";
-import { atLimit } from "../../base/limit-reached.ts";
-import { assert } from "../../base/codec/assert.ts";
-import { bound } from "../../base/codec/bound.ts";
-import type { ByteReader } from "../../base/codec/byte-reader.ts";
-import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import type { Result, ResultRules } from "../state-machine.ts";
-import type { SessionToken } from "./commands.ts";
-import { numberMap } from "./ordered-map.ts";
+import { Shares } from "../../../base/shares.ts";
+import type { Digest } from "../../../base/codec/digest.ts";
+import { atLimit } from "../../../base/limit-reached.ts";
+import { assert } from "../../../base/codec/assert.ts";
+import { bound } from "../../../base/codec/bound.ts";
+import type { ByteReader } from "../../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import type { Result, ResultRules } from "../../state-machine.ts";
+import type { SessionToken } from "../commands.ts";
+import { numberMap } from "../ordered-map.ts";
 import { answerRepetition, partsOf, RESULT_PART_BYTES } from "./recorded-result.ts";
-import { isForgotten } from "./results.ts";
-import { mayUse, type Sender } from "./sender.ts";
+import { isForgotten } from "../results.ts";
+import { mayUse, type Sender } from "../sender.ts";
 import { MAX_SESSION_WINDOW, type SessionLimits } from "./session-limits.ts";
 import { Session, UseOrder } from "./session.ts";
-import type { FrozenTable, StateTable } from "./state-table.ts";
+import type { FrozenTable, StateTable } from "../state-table.ts";
 
 const RECORD_KIND = 4;
 /** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */
