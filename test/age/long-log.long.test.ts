@@ -10,7 +10,7 @@ const MARGIN_MIB = 64;
 const PRINT_PEAK = `data:text/javascript,process.on("exit", () => console.log("peak", process.resourceUsage().maxRSS))`;
 
 async function peaksMib(untilSlot: number): Promise<{ start: number; recover: number }> {
-  const old = await oldMembers({ lives: ["lock", "renewals"], hours: 0, untilSlot });
+  const old = await oldMembers({ workloads: ["lock", "renewals"], hours: 0, untilSlot });
   const copy = old.members.dataDir("copy");
   cpSync(old.members.dataDir(NAMES[0]), copy, { recursive: true });
   const program = new Program([process.execPath, "--import", PRINT_PEAK, MAIN, "recover", "--data", copy, "--yes"]);

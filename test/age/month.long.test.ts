@@ -23,7 +23,7 @@ test.skipIf(findTool("promtool") === null)(
   async () => {
     // A member remembers its recent slots. Without the renewals, these slow clients would need 26 days to fill that ring.
     const old = await oldMembers({
-      lives: ["lock", "writer", "visitors", "renewals"],
+      workloads: ["lock", "writer", "visitors", "renewals"],
       hours: HOURS,
       slowdown: SLOWDOWN,
     });

@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 import { untilAborted } from "../../src/base/time/abort-signals.ts";
 import type { Client } from "../../src/index.ts";
-import { shortenStay } from "../client/coordination/crew.ts";
+import { shortenStay } from "../client/coordination/worker-pool.ts";
 
 /** Holds two locks at once, a semaphore with a waiter, and partitions until the test ends. All lie under `work/`. */
 export async function holdRecipes(client: Client, partitions: number, workers: number): Promise<void> {

@@ -10,10 +10,10 @@ import type { Place } from "../harness/kubernetes/place.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { synod } from "../harness/process/separate-members.ts";
 import { Scratch } from "../harness/program.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const BOUND_MS = 120_000;
-const stage = scene("age");
+const stage = useNamespace("age");
 
 /** Creates the claim of a member, and copies a data directory into it. */
 async function fillVolume(place: Place, ordinal: number, directory: string): Promise<void> {
@@ -51,8 +51,8 @@ test("pods on the volumes of an old cluster pass `synod chaos`, and keep its dat
   const directory = scratch.directory();
   const addresses = new PaxosUnderTest(place.api, place.view, place.namespace, "synod").addresses(NAMES.length);
   // The slowdown also gives the lock a TTL that outlasts the test.
-  const lives = ["lock", "writer", "visitors"] as const;
-  const { acknowledged } = await writeOldCluster({ directory, addresses, lives, hours: 48, slowdown: 180 });
+  const workloads = ["lock", "writer", "visitors"] as const;
+  const { acknowledged } = await writeOldCluster({ directory, addresses, workloads, hours: 48, slowdown: 180 });
   await Promise.all(NAMES.map((name, ordinal) => fillVolume(place, ordinal, join(directory, name))));
   const { cluster } = await Release.apply(place);
   await cluster.untilFullStrength(BOUND_MS);

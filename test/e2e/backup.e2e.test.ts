@@ -8,7 +8,7 @@ import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { blocksIn, Terminal } from "./support/terminal.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 
@@ -23,7 +23,7 @@ async function archiveTreasure(cluster: PaxosUnderTest, value: string): Promise<
 }
 
 describe("backups, as their page says", () => {
-  const here = scene("backup");
+  const here = useNamespace("backup");
   let release: Release;
   let terminal: Terminal;
 

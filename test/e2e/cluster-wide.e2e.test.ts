@@ -13,7 +13,7 @@ import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Place } from "../harness/kubernetes/place.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { CommandError } from "../harness/kubernetes/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
@@ -41,7 +41,7 @@ async function create({ namespace }: Place, replicas: number): Promise<void> {
 describe.skipIf(others.length > 0)(
   `a controller for all namespaces (needs a cluster without other PaxosClusters${others.map((name) => ` ${name}`).join(",")})`,
   () => {
-    const here = scene("wide");
+    const here = useNamespace("wide");
     let release: Release;
     let places: readonly Place[];
     let clusters: readonly PaxosUnderTest[];

@@ -4,7 +4,7 @@ import type { Members } from "../../src/api/types.ts";
 import { podName } from "../../src/controller/resource/names.ts";
 import { changeLeader } from "../harness/kubernetes/change-leader.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { freeze } from "./support/signals.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
@@ -15,7 +15,7 @@ const NEW_KEY_BOUND_MS = 15_000;
 const AWAKE_MS = 10_000;
 
 describe("two controllers", () => {
-  const here = scene("controllers");
+  const here = useNamespace("controllers");
   let release: Release;
 
   beforeAll(async () => {

@@ -10,11 +10,11 @@ import { applyCrd, CRD } from "../harness/kubernetes/prepare.ts";
 import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
 import { blocksIn } from "./support/terminal.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 // install.e2e.test.ts does the same with Helm 3, and with running members.
 describe("the CRD with Helm 4, which applies it at every installation", () => {
-  const here = scene("crd");
+  const here = useNamespace("crd");
   let previous: string;
 
   beforeAll(async () => {

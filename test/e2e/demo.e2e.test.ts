@@ -13,7 +13,7 @@ import { kubectl } from "../harness/kubernetes/kubectl.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
 import { buildDemoImages, DEMO_IMAGES, PROMETHEUS } from "./support/demo-images.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { blocksIn, Terminal } from "./support/terminal.ts";
 import { until } from "../harness/kubernetes/until.ts";
 import { ROOT } from "../harness/paths.ts";
@@ -32,7 +32,7 @@ const VALUES = [
 const json = async (url: string) => JSON.parse(await (await fetch(url)).text());
 
 describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
-  const here = scene("demo");
+  const here = useNamespace("demo");
   const scratch = new Scratch();
   let cluster: PaxosUnderTest;
   let demo: Program;

@@ -9,7 +9,7 @@ import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.
 import { IMAGE } from "../harness/kubernetes/images.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const BOUND_MS = 180_000;
@@ -19,7 +19,7 @@ const urlsOf = ({ pods }: PaxosUnderTest, scheme: string): string[] =>
   pods.map(({ status }) => `${scheme}://${status?.podIP}:2379`);
 
 describe("an etcd port with a root password", () => {
-  const here = scene("etcd-password");
+  const here = useNamespace("etcd-password");
   let cluster: PaxosUnderTest;
   let directory: string;
 

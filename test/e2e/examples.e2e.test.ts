@@ -6,7 +6,7 @@ import { commandsOf, REPOSITORY } from "../examples/commands.ts";
 import { FLAWLESS } from "../examples/witness.ts";
 import { IMAGE } from "../harness/kubernetes/images.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
@@ -20,7 +20,7 @@ interface Line {
 }
 
 describe("the examples, as their pages say", () => {
-  const here = scene("examples");
+  const here = useNamespace("examples");
   let directory: string;
 
   beforeAll(async () => {

@@ -9,14 +9,14 @@ import { apply } from "../harness/kubernetes/kubectl.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 import { serviceAccount } from "../../src/controller/manifests/desired-objects.ts";
 
 const START_BOUND_MS = 120_000;
 
 describe("starting a cluster, and starting it again", () => {
-  const here = scene("first-start");
+  const here = useNamespace("first-start");
   let release: Release;
   let id: string | undefined;
 

@@ -13,7 +13,7 @@ import { inTemporaryDirectory } from "../../tools/programs.ts";
 import { CREDENTIALS, S3Server } from "../backup/files/s3-server.ts";
 import { argoCdHealth } from "../support/argo-cd.ts";
 import { addRules } from "./support/cut.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 
 const POLL = { interval: 500 };
 /** Busy neighbours must not cause an election, because that could change a condition. */
@@ -28,7 +28,7 @@ function uncommentedExamples() {
 
 // Like Argo CD, these tests apply the output of `helm template`, and judge the result by helm/argo-cd.yaml.
 describe("a cluster under GitOps, with the examples of values.yaml", () => {
-  const here = scene("gitops");
+  const here = useNamespace("gitops");
   const examples = uncommentedExamples();
   let release: Release;
   let bucket: S3Server;

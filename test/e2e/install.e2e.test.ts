@@ -11,12 +11,12 @@ import { applyCrd, CRD } from "../harness/kubernetes/prepare.ts";
 import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 
 describe("helm install, upgrade and rollback", () => {
-  const here = scene("install");
+  const here = useNamespace("install");
   let release: Release;
   let keys: Keys;
 

@@ -9,7 +9,7 @@ import { kubectl } from "../harness/kubernetes/kubectl.ts";
 import { otherClusters } from "./support/other-clusters.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { ROOT } from "../harness/paths.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 const END_BOUND_MS = 60_000;
@@ -20,7 +20,7 @@ const others = await otherClusters();
 describe.skipIf(others.length > 0)(
   `kubectl apply -k (needs a cluster without other PaxosClusters${others.map((name) => ` ${name}`).join(",")})`,
   () => {
-    const here = scene("kustomize");
+    const here = useNamespace("kustomize");
     let directory: string;
     let cluster: PaxosUnderTest;
 

@@ -6,7 +6,7 @@ import { Program } from "../harness/program.ts";
 import { changeLeader } from "../harness/kubernetes/change-leader.ts";
 import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 const ROUNDS = 3;
@@ -14,7 +14,7 @@ const ROUNDS = 3;
 const timings = { electionTimeoutMs: 3_000 };
 
 describe("changes of leader", () => {
-  const here = scene("leader");
+  const here = useNamespace("leader");
   let release: Release;
 
   beforeAll(async () => {

@@ -5,13 +5,13 @@ import { Release } from "../harness/kubernetes/release.ts";
 import { synod } from "../harness/process/separate-members.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { type Acknowledged, CheckedWriter } from "./support/checked-writer.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 
 const MAX_LOSS_MS = 5_000;
 const POLL = { interval: 1_000, timeout: 180_000 };
 
 describe("a cluster whose namespace is deleted", () => {
-  const [here, outside] = [scene("lost"), scene("clients")];
+  const [here, outside] = [useNamespace("lost"), useNamespace("clients")];
   let server: S3Server;
   let cluster: PaxosUnderTest;
   let writer: CheckedWriter;

@@ -13,7 +13,7 @@ import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { documentedScrape, monitorsIn, rendered, scrapeOf } from "./support/scrapes.ts";
 import { until } from "../harness/kubernetes/until.ts";
 import { ROOT } from "../harness/paths.ts";
@@ -41,7 +41,7 @@ function untilTile(shown: Shown, title: string, wanted: string | undefined, atMs
 }
 
 describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${WHY_NOT})`, () => {
-  const here = scene("monitoring");
+  const here = useNamespace("monitoring");
   let release: Release;
   let prometheus: Prometheus;
   let load: LoadRun;

@@ -6,13 +6,13 @@ import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
 import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const BOUND_MS = 120_000;
 const MAX_PAUSE_MS = 2_000;
 
 describe("three members on three nodes in three zones, under load", () => {
-  const here = scene("nodes");
+  const here = useNamespace("nodes");
   let cluster: PaxosUnderTest;
   let load: LoadRun;
   let nodes: readonly string[];

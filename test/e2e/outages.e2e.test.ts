@@ -13,7 +13,7 @@ import { findTool } from "../../tools/install/path.ts";
 import { inTemporaryDirectory } from "../../tools/programs.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { FIRST_TILES, Shown } from "../monitoring/shown-dashboard.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { documentedScrape } from "./support/scrapes.ts";
 import { around, ORACLES, type Seen } from "./support/tile-oracles.ts";
 
@@ -42,7 +42,7 @@ async function untruths(shown: Shown, seen: Seen): Promise<string[]> {
 }
 
 describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefined ? "" : ` (${WHY_NOT})`}`, () => {
-  const here = scene("outages");
+  const here = useNamespace("outages");
   let cluster: PaxosUnderTest;
   let prometheus: Prometheus;
   let load: LoadRun;

@@ -3,7 +3,7 @@ import type { KubernetesObject } from "@kubernetes/client-node";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { List } from "../harness/kubernetes/api.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 /** Longer than the controller's periodic relist and its periodic check of the cluster. */
@@ -28,7 +28,7 @@ const COLLECTIONS = [
 ];
 
 describe("a healthy cluster", () => {
-  const here = scene("quiet");
+  const here = useNamespace("quiet");
 
   beforeAll(async () => {
     // Busy neighbours must not cause an election, because the controller would have to publish it.

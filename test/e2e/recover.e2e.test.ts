@@ -15,7 +15,7 @@ import { MAIN } from "../harness/paths.ts";
 import type { Status } from "../../src/api/types.ts";
 import { Keys } from "./support/keys.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const BOUND_MS = 180_000;
 const ARCHIVE = {
@@ -26,7 +26,7 @@ const ARCHIVE = {
 };
 
 describe("the commands for a disaster", () => {
-  const here = scene("recover");
+  const here = useNamespace("recover");
   let cluster: PaxosUnderTest;
   let keys: Keys;
   /** The controller's node. */

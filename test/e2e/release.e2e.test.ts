@@ -12,13 +12,13 @@ import { tryEtcdImage } from "../etcd/command/try-image.ts";
 import { hasNetworks } from "../support/own-network.ts";
 import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { SLOW } from "../harness/kubernetes/cluster/kubernetes-cluster.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 /** No node can pull from this registry, so the image must come from the archive. */
 const FORK = { GITHUB_REPOSITORY: "Team/Fork", SYNOD_REGISTRY: "registry.test", NPM_SCOPE: "team" };
 
 describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release (needs buildah and syft)", () => {
-  const here = scene("release");
+  const here = useNamespace("release");
   let directory: string;
   let plan: Plan;
 

@@ -8,7 +8,7 @@ import { archivedKeys } from "../../src/controller/pods/archived-keys.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { Person, undoLines } from "../backup/revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 
 const PATIENCE = { timeout: 180_000, interval: 1_000 };
 /** Together they are larger than the log that Kubernetes keeps of a pod. */
@@ -31,7 +31,7 @@ async function readSlowly(kubernetes: string, namespace: string): Promise<string
 }
 
 describe("a kubeconfig is enough to undo a delete whose history is gone", () => {
-  const here = scene("revert");
+  const here = useNamespace("revert");
   let release: Release;
   beforeAll(async () => {
     release = await Release.apply(here().place, { cluster: { replicas: 1 } });

@@ -4,7 +4,7 @@ import { IMAGE, MISSING_IMAGE, SECOND_IMAGE } from "../harness/kubernetes/images
 import { podState } from "../harness/kubernetes/paxos-under-test.ts";
 import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 const ROLL_BOUND_MS = 180_000;
@@ -24,7 +24,7 @@ function running(program: string): { readonly image: string; readonly extraEnv: 
 }
 
 describe("a roll-out of a broken image", () => {
-  const here = scene("rolling");
+  const here = useNamespace("rolling");
   let release: Release;
   let load: LoadRun;
 

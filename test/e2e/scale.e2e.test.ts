@@ -2,14 +2,14 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { Keys } from "./support/keys.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { freeze } from "./support/signals.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const SCALE_BOUND_MS = 120_000;
 
 describe("growing, shrinking and stopping on a single node", () => {
-  const here = scene("scale");
+  const here = useNamespace("scale");
   let release: Release;
 
   beforeAll(async () => {

@@ -21,7 +21,7 @@ import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Place } from "../harness/kubernetes/place.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 import { ROOT } from "../harness/paths.ts";
 
@@ -31,7 +31,7 @@ const DAY_MS = 86_400_000;
 const ETCD = { clients: ["patroni"] };
 
 describe("a cluster without any security settings", () => {
-  const here = scene("secure");
+  const here = useNamespace("secure");
   let release: Release;
   let cluster: PaxosUnderTest;
   let elsewhere: Place;

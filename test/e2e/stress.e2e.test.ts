@@ -11,12 +11,12 @@ import { apply } from "../harness/kubernetes/kubectl.ts";
 import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import type { Place } from "../harness/kubernetes/place.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 
 const START_BOUND_MS = 120_000;
 const PODS = ["synod-0", "synod-1", "synod-2"];
 
-const here = scene("stress");
+const here = useNamespace("stress");
 
 test(
   `two minutes of the worst requests harm no pod with the chart's limit, SYNOD_SEED=${SEED}`,

@@ -8,7 +8,7 @@ import { CHART, helm, HELMS, imageValues } from "../harness/kubernetes/helm.ts";
 import { IMAGE, MISSING_IMAGE } from "../harness/kubernetes/images.ts";
 import { writeParentChart } from "./support/parent-chart.ts";
 import { run } from "../harness/kubernetes/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const NAME = "shop-synod";
@@ -16,7 +16,7 @@ const KINDS = "synod,all,pvc,secret,configmap,networkpolicy,serviceaccount,role"
 const EMPTY_NAMESPACE = "configmap/kube-root-ca.crt\nserviceaccount/default";
 
 describe.each(HELMS)("%s, with synod as a dependency of an application", (program) => {
-  const here = scene(program);
+  const here = useNamespace(program);
   let chart: string;
 
   beforeAll(async () => {

@@ -5,7 +5,7 @@ import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../harness/kubernetes/ima
 import { ROOT } from "../harness/paths.ts";
 import { buildDemoImages, PROMETHEUS } from "./support/demo-images.ts";
 import { firstNode, openLaptop } from "./support/laptop.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 import { blocksIn, type Terminal } from "./support/terminal.ts";
 
 const PAGE = "docs/tutorials/kubernetes.md";
@@ -55,7 +55,7 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
     ["by-name", "helm"],
     ["standard", "helm4"],
   ])("on the storage class %s, with %s", (storageClass, helm) => {
-    const here = scene("tutorial");
+    const here = useNamespace("tutorial");
     let terminal: Terminal;
     const ids = async (): Promise<string[]> =>
       (

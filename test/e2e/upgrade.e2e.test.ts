@@ -8,7 +8,7 @@ import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { withMemberUrl } from "../harness/kubernetes/member-connection.ts";
 import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { scene } from "./support/scene.ts";
+import { useNamespace } from "./support/use-namespace.ts";
 import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
@@ -22,7 +22,7 @@ const HOLD = "SYNOD_HOLD_STATE_VERSION";
 const security = { clients: "Accept" };
 
 describe("upgrading a cluster to the next release", () => {
-  const here = scene("upgrade");
+  const here = useNamespace("upgrade");
 
   test("keeps the data, serves writes throughout, and allows new requests once no member can roll back", async () => {
     const { place } = here();

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { firstNode, openLaptop } from "./support/laptop.ts";
-import { needs, scene } from "./support/scene.ts";
+import { needs, useNamespace } from "./support/use-namespace.ts";
 import { blocksIn, type Terminal } from "./support/terminal.ts";
 
 const SLOWLY = { interval: 2_000 };
@@ -24,7 +24,7 @@ const uninstall = (): Promise<string> => shell.type("helm uninstall synod --wait
 const deleteData = (): Promise<string> => shell.type(blocksIn("helm/synod/README.md", "Uninstall").join(""));
 
 function onClass(name: string) {
-  const here = scene(name);
+  const here = useNamespace(name);
   beforeAll(async () => void (shell = await openLaptop(here().place.namespace, name)));
   afterAll(() => shell.close());
   return here;

@@ -2,9 +2,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { orAborted } from "../../src/base/time/abort-signals.ts";
 import { findEtcd } from "../etcd/etcd-process.ts";
-import { Site } from "./bootstrap/site.ts";
-import { ETCD_THINGS, OWN_THINGS } from "./bootstrap/things.ts";
-import { hasOwnApi, WAYS } from "./bootstrap/ways.ts";
+import { Testbed } from "./bootstrap/testbed.ts";
+import { ETCD_CLIENT_STATE, OWN_CLIENT_STATE } from "./bootstrap/client-state.ts";
+import { hasOwnApi, BOOTSTRAP_METHODS } from "./bootstrap/methods.ts";
 import { STEP_TIMEOUT_MS } from "../harness/process/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
@@ -15,32 +15,37 @@ function step<T>(name: string, work: Promise<T>): Promise<T> {
   });
 }
 
-test.for(WAYS.map((way) => [way.name, way] as const))("what clients hold meets %s", async ([, way], { skip }) => {
-  skip(way.needsEtcd === true && findEtcd() === null, "needs etcd");
-  const site = new Site(await freePorts(4));
-  const things = Object.entries({ ...(hasOwnApi(way) && OWN_THINGS), ...ETCD_THINGS });
-  const frozen = Promise.withResolvers<void>();
-  await (way.start === "empty" ? way.begin(site, way.member(site)) : site.serve(way.member(site)));
-  await site.logIn();
-  const { token } = site;
-  const held = [];
-  for (const [name, { hold, expected }] of things)
-    held.push({ name, expected, use: await step(`taking ${name}`, hold(site, frozen.promise)) });
-  await way.save?.(site);
+test.for(BOOTSTRAP_METHODS.map((method) => [method.name, method] as const))(
+  "what clients hold meets %s",
+  async ([, method], { skip }) => {
+    skip(method.needsEtcd === true && findEtcd() === null, "needs etcd");
+    const testbed = new Testbed(await freePorts(4));
+    const states = Object.entries({ ...(hasOwnApi(method) && OWN_CLIENT_STATE), ...ETCD_CLIENT_STATE });
+    const frozen = Promise.withResolvers<void>();
+    await (method.start === "empty"
+      ? method.begin(testbed, method.member(testbed))
+      : testbed.serve(method.member(testbed)));
+    await testbed.logIn();
+    const { token } = testbed;
+    const held = [];
+    for (const [name, { hold, expected }] of states)
+      held.push({ name, expected, use: await step(`taking ${name}`, hold(testbed, frozen.promise)) });
+    await method.save?.(testbed);
 
-  site.freeze();
-  frozen.resolve();
-  await nextTurn();
-  await site.kill();
-  if (way.keepsDirectory !== true) site.loseData();
-  await way.begin(site, way.member(site));
+    testbed.freeze();
+    frozen.resolve();
+    await nextTurn();
+    await testbed.kill();
+    if (method.keepsDirectory !== true) testbed.loseData();
+    await method.begin(testbed, method.member(testbed));
 
-  await site.logIn();
-  const { message = "valid" } = await site.etcd("kv/range", { key: btoa("k") }, token);
-  expect.soft(message, "login").toBe("etcdserver: invalid auth token");
-  await site.disableLogins();
-  for (const { name, expected, use } of held)
-    expect
-      .soft(String(await step(`using ${name}`, use())), name)
-      .toBe(typeof expected === "string" ? expected : expected[way.start]);
-});
+    await testbed.logIn();
+    const { message = "valid" } = await testbed.etcd("kv/range", { key: btoa("k") }, token);
+    expect.soft(message, "login").toBe("etcdserver: invalid auth token");
+    await testbed.disableLogins();
+    for (const { name, expected, use } of held)
+      expect
+        .soft(String(await step(`using ${name}`, use())), name)
+        .toBe(typeof expected === "string" ? expected : expected[method.start]);
+  },
+);

@@ -44,8 +44,8 @@ const operations = (bytes: (text: string) => unknown): object => ({
 });
 const then = [{ put: "other", value: "" }, { get: "large" }];
 
-/** For each door, a function that runs a transaction with a large result, and rejects if that fails. */
-const DOORS: Readonly<Record<string, () => () => Promise<unknown>>> = {
+/** For each protocol, a function that runs a transaction with a large result, and rejects if that fails. */
+const PROTOCOLS: Readonly<Record<string, () => () => Promise<unknown>>> = {
   HTTP: () => async () => {
     const answer = await call(`${url}/v1/transactions`, { method: "POST", body: JSON.stringify({ then }) });
     expect(answer.status).toBe(200);
@@ -62,7 +62,7 @@ const DOORS: Readonly<Record<string, () => () => Promise<unknown>>> = {
   gateway: () => () => new Gateway(etcdUrl).call("kv/txn", operations(btoa)),
 };
 
-describe.each(Object.entries(DOORS))("a burst over %s", (_door, sender) => {
+describe.each(Object.entries(PROTOCOLS))("a burst over %s", (_protocol, sender) => {
   it.each([
     [24, 1_000],
     [250, 100],
@@ -98,7 +98,7 @@ const WATCHERS: Readonly<Record<string, (keyBytes: number) => Promise<number>>> 
   },
 };
 
-describe.each(Object.entries(WATCHERS))("watches over %s", (_door, watchUntilRefused) => {
+describe.each(Object.entries(WATCHERS))("watches over %s", (_protocol, watchUntilRefused) => {
   it.each([
     [16, 10_000],
     [1_000, 4_000],

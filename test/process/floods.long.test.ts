@@ -41,7 +41,7 @@ describe.each([
   ["a member that requires credentials", { "tls.pem": FILES["tls.pem"], "access.json": FILES["access.json"] }, true],
 ])("%s stays within its memory, and answers probes", (_member, files, secure) => {
   let cluster: SecureCluster;
-  let doors: (readonly [port: number, tls: boolean])[];
+  let listeners: (readonly [port: number, tls: boolean])[];
 
   beforeAll(async () => {
     cluster = await SecureCluster.create(files);
@@ -50,11 +50,11 @@ describe.each([
     await cluster.bootstrap();
     const port = Number(new URL(cluster.url).port);
     const etcdPort = Number(new URL((await cluster.admin().status()).etcd ?? "").port);
-    doors = [
+    listeners = [
       [port, secure],
       [etcdPort, secure],
     ];
-    if (secure) doors.push([port, false]);
+    if (secure) listeners.push([port, false]);
   });
   afterAll(() => cluster.members.remove());
 
@@ -68,10 +68,10 @@ describe.each([
   }
 
   it.each(FLOODS)("while all its ports get %s", async (_what, connections, text) => {
-    for (const [port, tls] of doors) await flood(port, tls, connections, text);
+    for (const [port, tls] of listeners) await flood(port, tls, connections, text);
   });
 
   it("while all its ports get TLS handshakes that never end", async () => {
-    for (const port of new Set(doors.map(([port]) => port))) await flood(port, false, 500, HALF_HELLO);
+    for (const port of new Set(listeners.map(([port]) => port))) await flood(port, false, 500, HALF_HELLO);
   });
 });

@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Scratch } from "../harness/program.ts";
 import { canPreload, missingResources } from "./preload.ts";
-import { type Pair, startPair, WAYS } from "./ways-to-run.ts";
+import { type Pair, startPair, RUN_MODES } from "./run-modes.ts";
 
 const TROUBLE_MS = 3_000;
 const PATIENCE = { timeout: 90_000, interval: 100 };
@@ -23,11 +23,11 @@ describe.skipIf(!canPreload)("however members run, they serve again without a pe
   async function untilAllServe(): Promise<void> {
     for (const pair of pairs) {
       const revision = await vi.waitFor(pair.write, PATIENCE).catch((cause: unknown) => {
-        throw new Error(`${pair.way}: ${pair.programs.map(({ output }) => output.slice(-2_000)).join("\n")}`, {
+        throw new Error(`${pair.mode}: ${pair.programs.map(({ output }) => output.slice(-2_000)).join("\n")}`, {
           cause,
         });
       });
-      expect(revision, pair.way).toBeGreaterThan(revisions.get(pair) ?? 0);
+      expect(revision, pair.mode).toBeGreaterThan(revisions.get(pair) ?? 0);
       revisions.set(pair, revision);
     }
   }
@@ -36,7 +36,7 @@ describe.skipIf(!canPreload)("however members run, they serve again without a pe
   async function suffer(): Promise<string[]> {
     const writes = pairs.map((pair) =>
       pair.write().then(
-        () => pair.way,
+        () => pair.mode,
         () => [],
       ),
     );
@@ -47,7 +47,7 @@ describe.skipIf(!canPreload)("however members run, they serve again without a pe
   beforeAll(async () => {
     switches = scratch.directory();
     const env = missingResources(switches);
-    pairs = await Promise.all(WAYS.map((way) => startPair(way, scratch, env)));
+    pairs = await Promise.all(RUN_MODES.map((mode) => startPair(mode, scratch, env)));
     await untilAllServe();
   }, 120_000);
   afterAll(() => scratch.clean());

@@ -1,12 +1,12 @@
 import { setMaxListeners } from "node:events";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
-import type { Door, Member, Prepared } from "./door.ts";
-import { gateway, gatewayH2, grpc } from "./etcd-doors.ts";
+import type { Protocol, Member, Prepared } from "./protocol.ts";
+import { gateway, gatewayH2, grpc } from "./etcd-protocols.ts";
 import type { Request } from "./grammar.ts";
-import { http, websocket } from "./own-doors.ts";
+import { http, websocket } from "./own-protocols.ts";
 import type { Revisions, StateName } from "./states.ts";
 
-const DOORS: Readonly<Record<Request["door"], Door>> = { http, websocket, grpc, gateway, gatewayH2 };
+const PROTOCOLS: Readonly<Record<Request["protocol"], Protocol>> = { http, websocket, grpc, gateway, gatewayH2 };
 /** Bounds on what one burst sends, so that the attacker stays small. */
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_COPIES = 50_000;
@@ -66,7 +66,7 @@ export function burstOf(state: StateName, request: Request, random: SeededRandom
 export function launch(attack: Attack, members: readonly Member[], revisions: Revisions): Promise<Effect> {
   const { request, through } = attack;
   const targets = { leader: members.slice(0, 1), follower: members.slice(-1), all: members }[through];
-  return sendBurst(DOORS[request.door](request, revisions), attack, targets);
+  return sendBurst(PROTOCOLS[request.protocol](request, revisions), attack, targets);
 }
 
 export async function sendBurst(prepared: Prepared, burst: Burst, targets: readonly Member[]): Promise<Effect> {

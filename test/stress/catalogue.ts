@@ -5,9 +5,9 @@ import { getQuery, type Query } from "../../src/store/queries.ts";
 import { Gateway } from "../harness/etcd/gateway.ts";
 import { type Burst, type Effect, sendBurst } from "./attack.ts";
 import { GATEWAY_BODIES, HTTP_BODIES } from "./costly-bodies.ts";
-import type { Prepared } from "./door.ts";
-import { grpcCall } from "./etcd-doors.ts";
-import { packed } from "./own-doors.ts";
+import type { Prepared } from "./protocol.ts";
+import { grpcCall } from "./etcd-protocols.ts";
+import { packed } from "./own-protocols.ts";
 import { pipelined } from "./pipeline.ts";
 
 export interface Costly extends Partial<Burst> {

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { defaultFetch, readBody } from "../../src/security/credentials/authenticated-fetch.ts";
 import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
-import type { Member } from "./door.ts";
+import type { Member } from "./protocol.ts";
 
 export const MEMORY_MIB = 512;
 /** A member that does not answer for this long hangs. It is generous because the machine can be busy. */

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Member } from "./door.ts";
+import type { Member } from "./protocol.ts";
 import type { Units } from "./small-units.ts";
 import { type Seal, shakeHands } from "./tls-records.ts";
 

@@ -3,11 +3,11 @@ import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.t
 import { keyAt, PREFIX } from "./states.ts";
 
 /**
- * A request is one choice from each row. Each kind of request uses the rows that apply to it, as far as its door can
- * express them. A choice that appears twice is twice as likely.
+ * A request is one choice from each row. Each kind of request uses the rows that apply to it, as far as its protocol
+ * can express them. A choice that appears twice is twice as likely.
  */
 const GRAMMAR = {
-  door: ["http", "websocket", "grpc", "gateway", "gatewayH2"],
+  protocol: ["http", "websocket", "grpc", "gateway", "gatewayH2"],
   // oxfmt-ignore
   kind: [
     "range", "range", "range", "range", "put", "put", "put", "put", "watch", "watch", "watch", "delete",
@@ -45,17 +45,21 @@ const ROWS = Object.keys(GRAMMAR) as (keyof Grammar)[];
 const MAX_BYTES = 1_400 * 1024;
 
 /** Draws a legal request. With a parent, it differs from that in a few rows. */
-export function drawRequest(random: SeededRandom, doors: readonly Request["door"][], parent?: Request): Request {
+export function drawRequest(
+  random: SeededRandom,
+  protocols: readonly Request["protocol"][],
+  parent?: Request,
+): Request {
   for (;;) {
     const rows = parent === undefined ? ROWS : [random.pick(ROWS), random.pick(ROWS), random.pick(ROWS)];
     const choices = rows.map((row) => [row, random.pick<unknown>(GRAMMAR[row])]);
     const request = { ...parent, ...Object.fromEntries(choices) } as Request;
-    if (doors.includes(request.door) && isLegal(request)) return request;
+    if (protocols.includes(request.protocol) && isLegal(request)) return request;
   }
 }
 
 function isLegal(request: Request): boolean {
-  const { door, kind, nesting, steps, compares } = request;
+  const { protocol, kind, nesting, steps, compares } = request;
   if (kind === "watch") return request.watches * request.endBytes <= 4 * MAX_BYTES;
   if (nesting === null) return true;
   let [around, innermost, nested] = [0, 1, 0];
@@ -64,7 +68,7 @@ function isLegal(request: Request): boolean {
     innermost *= width;
     nested += innermost;
   }
-  const partBytes = door === "http" || door.startsWith("gateway") ? 96 : 44;
+  const partBytes = protocol === "http" || protocol.startsWith("gateway") ? 96 : 44;
   const valueBytes = kind === "put" && !request.keepsValue ? request.valueBytes : 0;
   return (
     around + Math.max(steps, compares) <= LIMITS.branchSteps.value &&

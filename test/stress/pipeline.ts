@@ -2,7 +2,7 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { defaultCredentials } from "../../src/security/credentials/credentials.ts";
 import { dial } from "../../src/security/credentials/dial.ts";
-import type { Prepared, Visit } from "./door.ts";
+import type { Prepared, Visit } from "./protocol.ts";
 import { etcdTls } from "./etcd-tls.ts";
 
 /** The status line of a response, and the code or message of an error. */

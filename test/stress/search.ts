@@ -11,23 +11,23 @@ interface Champion {
 
 /**
  * Looks for the requests with the highest cost per byte, by changing the worst ones that it knows. Like MAP-Elites, it
- * keeps a champion for each door, kind and measure, so that one expensive request does not hide all others.
+ * keeps a champion for each protocol, kind and measure, so that one expensive request does not hide all others.
  */
 export class Search {
-  readonly #doors: readonly Request["door"][];
+  readonly #protocols: readonly Request["protocol"][];
   readonly #champions = new Map<keyof Cost, Map<string, Champion>>();
 
-  constructor(doors: readonly Request["door"][]) {
-    this.#doors = doors;
+  constructor(protocols: readonly Request["protocol"][]) {
+    this.#protocols = protocols;
   }
 
   next(random: SeededRandom): Request {
     const explores = this.#champions.size === 0 || random.chance(0.5);
-    return drawRequest(random, this.#doors, explores ? undefined : this.pickWorst(random));
+    return drawRequest(random, this.#protocols, explores ? undefined : this.pickWorst(random));
   }
 
   record(request: Request, cost: Cost): void {
-    const niche = `${request.door} ${request.kind} ${request.nesting === null}`;
+    const niche = `${request.protocol} ${request.kind} ${request.nesting === null}`;
     for (const [measure, perByte] of Object.entries(cost) as [keyof Cost, number][]) {
       const champions = this.#champions.get(measure) ?? new Map<string, Champion>();
       if (perByte > (champions.get(niche)?.perByte ?? 0))
@@ -45,7 +45,7 @@ export class Search {
   describe(): string[] {
     return [...this.#champions.keys()].map((measure) => {
       const { request, perByte } = this.#ranked(measure)[0] as Champion;
-      return `${Math.round(perByte)} ${measure} per byte: ${request.kind} through ${request.door}`;
+      return `${Math.round(perByte)} ${measure} per byte: ${request.kind} through ${request.protocol}`;
     });
   }
 

@@ -3,8 +3,8 @@ import { SynodClient } from "../../src/client/client.ts";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { type Attack, burstOf, type Effect, launch, probeOf } from "./attack.ts";
 import { type StressedCluster, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
-import type { Member } from "./door.ts";
-import { Examiner } from "./examiner.ts";
+import type { Member } from "./protocol.ts";
+import { SurvivalChecker } from "./survival-checker.ts";
 import { flood } from "./flood.ts";
 import { destroys, type Request } from "./grammar.ts";
 import { Neighbour } from "./neighbour.ts";
@@ -19,10 +19,10 @@ const DESTROY_CHANCE = 0.1;
 export class StressRun {
   /** The newest attacks, the last one at the end. */
   readonly recent: Attack[] = [];
-  /** How often each door gave each answer. */
+  /** How often each protocol gave each answer. */
   readonly outcomes = new Map<string, number>();
   readonly #cluster: StressedCluster;
-  readonly #examiner: Examiner;
+  readonly #checker: SurvivalChecker;
   readonly #neighbour: Neighbour;
   readonly #client: SynodClient;
   #members: readonly Member[] = [];
@@ -32,7 +32,7 @@ export class StressRun {
   constructor(cluster: StressedCluster, ttlMs: number) {
     const endpoints = cluster.members().map(({ url }) => url);
     this.#cluster = cluster;
-    this.#examiner = new Examiner(cluster);
+    this.#checker = new SurvivalChecker(cluster);
     this.#neighbour = new Neighbour(endpoints, ttlMs);
     this.#client = new SynodClient({ endpoints, timeoutMs: PATIENCE_MS });
   }
@@ -45,7 +45,7 @@ export class StressRun {
     const search = new Search(hasEtcd ? ["http", "websocket", "grpc", "gateway", "gatewayH2"] : ["http", "websocket"]);
     const isSkipped = (request: Request): boolean => destroys(request) && !random.chance(DESTROY_CHANCE);
     this.#revisions = null;
-    await this.#examine();
+    await this.#checkSurvival();
     let [probes, bursts] = [0, 0];
     while (isBefore(1 / 3) || probes < 20) {
       const request = search.next(random);
@@ -63,12 +63,12 @@ export class StressRun {
 
   /** Floods the leader of a local cluster for `ms` with each unit. The neighbour must write before a flood ends. */
   async floodWithEachUnit(ms: number): Promise<void> {
-    await this.#examine();
+    await this.#checkSurvival();
     const leader = this.#members[0] as Member;
     for (const [name, units] of Object.entries(SMALL_UNITS)) {
       try {
         await flood(leader, units, () => pause(ms).then(() => this.#neighbour.written()));
-        await this.#examine();
+        await this.#checkSurvival();
       } catch (error) {
         throw new Error(`in a flood of ${name}, ${(error as Error).message}`, { cause: error });
       }
@@ -77,7 +77,7 @@ export class StressRun {
 
   /** Sends one attack, and restarts each member in turn. */
   async replay(attack: Attack): Promise<void> {
-    await this.#examine();
+    await this.#checkSurvival();
     await this.#burst(attack);
     for (const { name } of this.#members) await this.#restart(name);
   }
@@ -90,7 +90,7 @@ export class StressRun {
   /** Resolves with lines about the whole run. */
   async close(): Promise<string[]> {
     await this.#client.close();
-    return [await this.#neighbour.stop(), `The largest member took ${this.#examiner.peakMib} MiB.`];
+    return [await this.#neighbour.stop(), `The largest member took ${this.#checker.peakMib} MiB.`];
   }
 
   async #probe(attack: Attack, search: Search): Promise<void> {
@@ -108,12 +108,12 @@ export class StressRun {
       "state bytes": ((await stateBytes()) - before) / sentBytes,
     });
     // The member may still work on it. Wait, so that the next request does not get the blame.
-    if (ms >= attack.hangUpMs && request.kind !== "watch") await this.#examine();
+    if (ms >= attack.hangUpMs && request.kind !== "watch") await this.#checkSurvival();
   }
 
   async #burst(attack: Attack): Promise<void> {
     await this.#launch(attack);
-    await this.#examine();
+    await this.#checkSurvival();
   }
 
   async #launch(attack: Attack): Promise<Effect> {
@@ -121,12 +121,12 @@ export class StressRun {
     if (this.recent.push(attack) > 3) this.recent.shift();
     const effect = await launch(attack, this.#members, revisions);
     for (const [outcome, count] of effect.outcomes) {
-      const name = `${attack.request.door}: ${outcome.replaceAll(/\d+/g, "N")}`;
+      const name = `${attack.request.protocol}: ${outcome.replaceAll(/\d+/g, "N")}`;
       this.outcomes.set(name, (this.outcomes.get(name) ?? 0) + count);
     }
     const isFull = [...effect.outcomes.keys()].some((outcome) => /NO_SPACE|space exceeded/.test(outcome));
     if (destroys(attack.request) || isFull) this.#revisions = null;
-    this.#examiner.glance();
+    this.#checker.glance();
     this.#neighbour.check();
     if (effect.outcomes.has("SYNOD_ERR_INTERNAL")) throw new Error("a member answered with SYNOD_ERR_INTERNAL");
     return effect;
@@ -137,12 +137,12 @@ export class StressRun {
   }
 
   async #restart(name: string): Promise<void> {
-    await this.#examiner.restart(name);
-    await this.#examine();
+    await this.#checker.restart(name);
+    await this.#checkSurvival();
   }
 
-  async #examine(): Promise<void> {
-    this.#members = await this.#examiner.examine();
+  async #checkSurvival(): Promise<void> {
+    this.#members = await this.#checker.check();
     await this.#neighbour.written();
   }
 }

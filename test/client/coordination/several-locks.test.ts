@@ -4,7 +4,7 @@ import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import { eventually } from "../../server/http/fixture.ts";
 import { holdLock } from "../../harness/hold-lock.ts";
 import { start } from "../start.ts";
-import { namesUpTo } from "./crew.ts";
+import { namesUpTo } from "./worker-pool.ts";
 
 const LOST = { code: "SYNOD_ERR_LOCK_LOST" };
 

@@ -9,7 +9,7 @@ import { kubectl } from "../../harness/kubernetes/kubectl.ts";
 import { LoadRun } from "../../harness/kubernetes/load-run.ts";
 import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../../harness/kubernetes/release.ts";
-import { scene } from "../support/scene.ts";
+import { useNamespace } from "../support/use-namespace.ts";
 
 const BOUND_MS = 120_000;
 /** The longest allowed pause of writes for each fault. */
@@ -24,7 +24,7 @@ const PAUSES_MS: Readonly<Record<string, number>> = {
   "delete a follower": 2_000,
 };
 
-const stage = scene("command");
+const stage = useNamespace("command");
 let cluster: PaxosUnderTest;
 
 beforeAll(async () => {

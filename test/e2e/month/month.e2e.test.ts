@@ -1,11 +1,19 @@
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../harness/seed.ts";
-import { needs, scene } from "../support/scene.ts";
+import { needs, useNamespace } from "../support/use-namespace.ts";
 import { DISASTERS } from "./disasters.ts";
 import { FAULTS, spreadMembers } from "./faults.ts";
 import { RELEASES } from "./releases.ts";
-import { expectHealthy, install, inventory, openSite, POLL, setBucketKey, type Site } from "./site.ts";
+import {
+  expectHealthy,
+  install,
+  inventory,
+  openInstallation,
+  POLL,
+  setBucketKey,
+  type Installation,
+} from "./installation.ts";
 
 const PROCEDURES = { ...FAULTS, ...RELEASES, ...DISASTERS };
 type Name = keyof typeof PROCEDURES;
@@ -37,8 +45,8 @@ function draw(count: number): Name[] {
 }
 
 describe(`an operator's month with ${helm} (seed ${SEED})`, () => {
-  const [here, clients] = [scene("month"), scene("clients")];
-  let site: Site;
+  const [here, clients] = [useNamespace("month"), useNamespace("clients")];
+  let installation: Installation;
   let installed: string[];
   let hasFailed = false;
 
@@ -47,22 +55,22 @@ describe(`an operator's month with ${helm} (seed ${SEED})`, () => {
     skip(hasFailed, "an earlier step has failed");
     onTestFailed(() => void (hasFailed = true));
   });
-  afterAll(() => Promise.all([site?.bucket.stop(), site?.terminal.close()]));
+  afterAll(() => Promise.all([installation?.bucket.stop(), installation?.terminal.close()]));
 
   test("install", async () => {
-    site = await openSite(here().place, clients().place, helm, random);
-    await setBucketKey(site);
-    await install(site);
-    await site.writer.start(site.cluster, 200, site.home);
-    await expectHealthy(site);
-    await expect.poll(async () => (installed = await inventory(site)).join(), POLL).not.toMatch(/Job|restore/);
+    installation = await openInstallation(here().place, clients().place, helm, random);
+    await setBucketKey(installation);
+    await install(installation);
+    await installation.writer.start(installation.cluster, 200, installation.home);
+    await expectHealthy(installation);
+    await expect.poll(async () => (installed = await inventory(installation)).join(), POLL).not.toMatch(/Job|restore/);
   });
 
   for (const [index, name] of (steps === undefined ? SHORT : draw(Number(steps))).entries())
     test(`step ${index + 1}: ${name}`, async () => {
-      await spreadMembers(site);
-      await PROCEDURES[name](site);
-      await expectHealthy(site);
-      await expect.poll(() => inventory(site), POLL).toEqual(installed);
+      await spreadMembers(installation);
+      await PROCEDURES[name](installation);
+      await expectHealthy(installation);
+      await expect.poll(() => inventory(installation), POLL).toEqual(installed);
     });
 });

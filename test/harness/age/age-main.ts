@@ -5,7 +5,7 @@ import { withBounds } from "../../../src/base/codec/bound.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { FastClock } from "./fast-clock.ts";
 import { type FastMember, startMembers } from "./fast-members.ts";
-import { type Acknowledged, LIVES } from "./lives.ts";
+import { type Acknowledged, WORKLOADS } from "./workloads.ts";
 import type { AgePlan, Hour, OldCluster } from "./old-cluster.ts";
 
 const HOUR_MS = 3_600_000;
@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000;
 const RARER: Readonly<Record<string, number>> = { scrubRestTicks: 100, ticksPerProgressSave: 100 };
 
 const plan = { slowdown: 1, untilSlot: 0, ...JSON.parse(process.argv[2] ?? "") } as Required<AgePlan>;
-const { directory, lives, hours, slowdown, untilSlot } = plan;
+const { directory, workloads, hours, slowdown, untilSlot } = plan;
 const clock = new FastClock();
 // Logins read the date.
 Date.now = clock.wallMs;
@@ -27,7 +27,7 @@ async function age(): Promise<void> {
   await runUntil("the members are ready", 1, () => members.length > 0);
   const member = members.find(({ service }) => service.member?.leads)?.service.member as StoreMember;
   const acknowledged: Acknowledged = { counters: {} };
-  for (const life of lives) void LIVES[life]({ clock, member, slowdown, acknowledged });
+  for (const workload of workloads) void WORKLOADS[workload]({ clock, member, slowdown, acknowledged });
   for (let hour = 0; hour < hours; hour++) {
     await clock.run(HOUR_MS);
     record({ memoryBytes: memoryBytes(), members: await Promise.all(members.map(measure)) });

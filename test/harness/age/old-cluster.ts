@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { ROOT } from "../paths.ts";
 import { Program } from "../program.ts";
-import type { Acknowledged, LIVES } from "./lives.ts";
+import type { Acknowledged, WORKLOADS } from "./workloads.ts";
 
 const { cluster } = load(readFileSync(join(ROOT, "helm/synod/values.yaml"), "utf8")) as {
   cluster: { resources: { limits: { memory: string } } };
@@ -17,7 +17,7 @@ export interface AgePlan {
   readonly directory: string;
   /** Where the members will find each other later. */
   readonly addresses: readonly string[];
-  readonly lives: readonly (keyof typeof LIVES)[];
+  readonly workloads: readonly (keyof typeof WORKLOADS)[];
   readonly hours: number;
   /** Clients act and members tick this many times less often. Default: 1. */
   readonly slowdown?: number;

@@ -3,24 +3,24 @@ import type { Method } from "../../src/etcd/method.ts";
 import { METHODS } from "../../src/etcd/router.ts";
 import { encode } from "../../src/etcd/proto/schema.ts";
 import { frame } from "../harness/etcd/grpc-client.ts";
-import type { Door, Prepared, Visit } from "./door.ts";
+import type { Protocol, Prepared, Visit } from "./protocol.ts";
 import { etcdTls } from "./etcd-tls.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";
 import { pipelined } from "./pipeline.ts";
 import { FIRST_LEASE, keyAt, middleOf, type Revisions } from "./states.ts";
 
-export const gateway: Door = (request, revisions) => {
+export const gateway: Protocol = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   return pipelined("etcd", `POST /v3/${method.gatewayPath}`, messages.map((each) => JSON.stringify(each)).join(""));
 };
 
-export const gatewayH2: Door = (request, revisions) => {
+export const gatewayH2: Protocol = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   const body = Buffer.from(messages.map((each) => JSON.stringify(each)).join(""));
   return overH2({ ":path": `/v3/${method.gatewayPath}`, "content-length": `${body.length}` }, body);
 };
 
-export const grpc: Door = (request, revisions) => {
+export const grpc: Protocol = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   const streams = method.gatewayPath === "kv/range" && request.details && request.sortBy === null;
   return grpcCall(streams ? "KV/RangeStream" : method.path, messages);

@@ -16,7 +16,7 @@ export function shortenStay(): void {
 }
 
 /** Starts workers, and witnesses what their functions do. The test fails if two of them run one partition. */
-export class Crew {
+export class WorkerPool {
   readonly running = new Map<string, { readonly worker: string; readonly held: HeldPartition }>();
   /** The partition of each function that has started. */
   readonly starts: string[] = [];

@@ -7,7 +7,7 @@ import { Place } from "../../harness/kubernetes/place.ts";
  * Creates a namespace before the tests of a file, and deletes it afterwards. Returns a function, because the namespace
  * exists only while tests run. If a test fails, the state of the namespace is saved.
  */
-export function scene(name: string): () => { readonly place: Place } {
+export function useNamespace(name: string): () => { readonly place: Place } {
   let place: Place | undefined;
   let failed = false;
   beforeAll(async () => {

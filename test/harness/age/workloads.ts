@@ -79,4 +79,4 @@ async function renewals({ clock, member }: Stage): Promise<void> {
   for (let left = RENEWALS; left > 0; left--) await calls.write(encodeCommand({ type: "renewLease", id: 1n }));
 }
 
-export const LIVES = { lock, writer, visitors, renewals };
+export const WORKLOADS = { lock, writer, visitors, renewals };

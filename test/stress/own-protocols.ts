@@ -14,7 +14,7 @@ import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { type Command, encodeCommand } from "../../src/store/commands.ts";
 import type { Query } from "../../src/store/queries.ts";
-import type { Door, Prepared, Visit } from "./door.ts";
+import type { Protocol, Prepared, Visit } from "./protocol.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";
 import { pipelined } from "./pipeline.ts";
 import { FIRST_LEASE, keyAt, middleOf, type Revisions } from "./states.ts";
@@ -22,7 +22,7 @@ import { FIRST_LEASE, keyAt, middleOf, type Revisions } from "./states.ts";
 const LEASE = BigInt(FIRST_LEASE);
 const MESSAGE_BYTES = 256 * 1024;
 
-export const http: Door = (request, revisions) => {
+export const http: Protocol = (request, revisions) => {
   const { kind, nesting, details, past, only, limit } = request;
   const lease = LEASE.toString(16);
   const call = (line: string, query: object = {}, body = "") => {
@@ -51,7 +51,7 @@ export const http: Door = (request, revisions) => {
   }[kind]();
 };
 
-export const websocket: Door = (request, revisions) =>
+export const websocket: Protocol = (request, revisions) =>
   packed(request.kind === "watch" ? request.watches : 1, writerOf(request, revisions));
 
 /** So many requests of synod's own protocol, packed into as few messages as possible. */

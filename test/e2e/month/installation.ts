@@ -23,7 +23,7 @@ const KINDS =
 const MAY_STAY = /^Secret\/sh\.helm\.|^PersistentVolumeClaim\/data-synod-([34]|\d-replaced-\d+)$/;
 
 /** One install with backups and a checked load, and the terminal of its operator. */
-export interface Site {
+export interface Installation {
   readonly cluster: PaxosUnderTest;
   readonly terminal: Terminal;
   readonly writer: CheckedWriter;
@@ -44,7 +44,12 @@ export function printed(page: string, heading: string, names: Record<string, str
   }, text.trim());
 }
 
-export async function openSite(place: Place, clients: Place, helm: string, random: SeededRandom): Promise<Site> {
+export async function openInstallation(
+  place: Place,
+  clients: Place,
+  helm: string,
+  random: SeededRandom,
+): Promise<Installation> {
   const { api, view, namespace } = place;
   const [home = "", ...others] = await nodeNames();
   const address = 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}';
@@ -62,18 +67,18 @@ export async function openSite(place: Place, clients: Place, helm: string, rando
   return { cluster, terminal, writer, bucket, random, helm, home, others };
 }
 
-export function setBucketKey({ terminal }: Site, key = CREDENTIALS.secretAccessKey): Promise<string> {
+export function setBucketKey({ terminal }: Installation, key = CREDENTIALS.secretAccessKey): Promise<string> {
   const keys = `--from-literal=AWS_ACCESS_KEY_ID=${CREDENTIALS.accessKeyId} --from-literal=AWS_SECRET_ACCESS_KEY=${key}`;
   return terminal.type(`kubectl create secret generic s3 ${keys} --dry-run=client -o json | kubectl apply -f -`);
 }
 
-export function install({ terminal }: Site): Promise<string> {
+export function install({ terminal }: Installation): Promise<string> {
   const [line, wait] = printed(CHART_PAGE, "The Helm chart").split("\n");
   return terminal.type(`${line} --skip-crds --values values.json\n${wait}`);
 }
 
 /** Resolves once the archive has a write that begins now, and returns its revision. */
-export async function untilArchived({ cluster, writer }: Site): Promise<number> {
+export async function untilArchived({ cluster, writer }: Installation): Promise<number> {
   const { revision = NaN } = (await writer.untilMore(2)).at(-1) ?? {};
   const archived = async () => Math.max(...(await cluster.statuses()).map(({ archive }) => archive?.revision ?? 0));
   await expect.poll(archived, POLL).toBeGreaterThanOrEqual(revision);
@@ -81,16 +86,16 @@ export async function untilArchived({ cluster, writer }: Site): Promise<number> 
 }
 
 /** The cluster is ready and backed up, and has every write whose loss no command has announced. */
-export async function expectHealthy(site: Site): Promise<void> {
-  const { cluster, writer } = site;
+export async function expectHealthy(installation: Installation): Promise<void> {
+  const { cluster, writer } = installation;
   await cluster.untilFullStrength(BOUND_MS);
-  await untilArchived(site);
+  await untilArchived(installation);
   await expect.poll(() => cluster.condition("BackedUp"), POLL).toMatchObject({ status: "True" });
   await writer.check(await writer.acknowledged());
 }
 
 /** Names the install's objects, and the annotations of its PaxosCluster. It leaves out the parts that always change. */
-export async function inventory({ cluster }: Site): Promise<string[]> {
+export async function inventory({ cluster }: Installation): Promise<string[]> {
   const { items }: KubernetesListObject<KubernetesObject> = JSON.parse(await cluster.kubectl("get", KINDS, "-ojson"));
   const global = await kubectl(["get", "clusterrole,clusterrolebinding", "-lapp.kubernetes.io/name=synod", "-oname"]);
   return [

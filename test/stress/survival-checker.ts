@@ -1,11 +1,11 @@
 import { SynodClient } from "../../src/client/client.ts";
 import { type StressedCluster, MEMORY_MIB, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
-import type { Member } from "./door.ts";
+import type { Member } from "./protocol.ts";
 
 const MIB = 1024 * 1024;
 
 /** Checks that the members have survived. */
-export class Examiner {
+export class SurvivalChecker {
   readonly #cluster: StressedCluster;
   /** When each member's process started. A change shows that Kubernetes has restarted it. */
   readonly #starts = new Map<string, number>();
@@ -21,10 +21,10 @@ export class Examiner {
   }
 
   /** Also throws if a member has restarted, or does not catch up. Resolves with the members, the leader first. */
-  async examine(): Promise<Member[]> {
+  async check(): Promise<Member[]> {
     this.glance();
     const members = this.#cluster.members();
-    const leads = await Promise.all(members.map((member) => this.#examineOne(member))).finally(() => this.glance());
+    const leads = await Promise.all(members.map((member) => this.#checkOne(member))).finally(() => this.glance());
     return members.toSorted((a, b) => Number(leads[members.indexOf(b)]) - Number(leads[members.indexOf(a)]));
   }
 
@@ -32,10 +32,10 @@ export class Examiner {
   async restart(name: string): Promise<void> {
     await this.#cluster.restart?.(name);
     this.#starts.delete(name);
-    await this.examine();
+    await this.check();
   }
 
-  async #examineOne(member: Member): Promise<boolean> {
+  async #checkOne(member: Member): Promise<boolean> {
     const client = new SynodClient({ endpoints: [member.url], timeoutMs: PATIENCE_MS });
     const metric = await patiently(() => client.get("stress/probe").then(() => scrape(member)))
       .catch((error: Error) => {

@@ -28,4 +28,4 @@ export interface Prepared {
   send(visit: Visit): Promise<void>;
 }
 
-export type Door = (request: Request, revisions: Revisions) => Prepared;
+export type Protocol = (request: Request, revisions: Revisions) => Prepared;

@@ -17,7 +17,7 @@ export interface EtcdAnswer {
 }
 
 /** A directory and some addresses, at which one cluster follows another. Everything ends with the test. */
-export class Site {
+export class Testbed {
   readonly directory = temporaryDirectory();
   /** The addresses of the members a, b and c, and of etcd's API on a. */
   readonly at: Record<"a" | "b" | "c" | "etcd", string>;

@@ -1,12 +1,12 @@
 import { expect } from "vitest";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { HeldLock, SynodClient, SynodError } from "../../../src/index.ts";
-import type { Site } from "./site.ts";
-import type { Start } from "./ways.ts";
+import type { Testbed } from "./testbed.ts";
+import type { Start } from "./methods.ts";
 
-export interface Thing {
-  /** Takes the thing in the old cluster. The returned function tries it in the new one, and says what happened. */
-  readonly hold: (site: Site, frozen: Promise<void>) => Promise<() => Promise<unknown>>;
+export interface ClientState {
+  /** Takes the state in the old cluster. The returned function tries it in the new one, and says what happened. */
+  readonly hold: (testbed: Testbed, frozen: Promise<void>) => Promise<() => Promise<unknown>>;
   readonly expected: string | Readonly<Record<Start, string>>;
 }
 
@@ -35,8 +35,8 @@ async function firstMatch({ body }: Response, pattern: RegExp): Promise<string> 
 }
 
 /** Resolves with a function that waits until the key is there under another lease. */
-async function registered(site: Site, key: string): Promise<() => Promise<string>> {
-  const leaseOf = async (): Promise<string | null> => (await site.http(`kv/${key}`)).headers.get("synod-lease");
+async function registered(testbed: Testbed, key: string): Promise<() => Promise<string>> {
+  const leaseOf = async (): Promise<string | null> => (await testbed.http(`kv/${key}`)).headers.get("synod-lease");
   await expect.poll(leaseOf).not.toBeNull();
   const old = await leaseOf();
   return () =>
@@ -46,30 +46,30 @@ async function registered(site: Site, key: string): Promise<() => Promise<string
       .then(() => "written again");
 }
 
-const LIBRARY: Record<string, Thing> = {
+const LIBRARY: Record<string, ClientState> = {
   // It comes first, so that the test sees when it ends.
   "kept lease: its signal, its end": {
     expected: { empty: "LOCK_LOST,unknown", inherited: "LOCK_LOST,in time", continued: "LOCK_LOST,in time" },
-    async hold(site) {
-      const { id, ttlMs, signal } = await site.client().keepLease({ ttlMs: 15_000 });
+    async hold(testbed) {
+      const { id, ttlMs, signal } = await testbed.client().keepLease({ ttlMs: 15_000 });
       const loss = outcomeOf(untilAborted(signal).then(() => signal.throwIfAborted()));
-      const ask = (): Promise<string> => answerOf(site.http(`leases/${id}`));
+      const ask = (): Promise<string> => answerOf(testbed.http(`leases/${id}`));
       return async () => {
         if ((await ask()) !== "ok") return [await loss, "unknown"];
         await expect.poll(ask, { interval: 200 }).toBe("NO_SUCH_LEASE");
-        return [await loss, performance.now() - site.startedMs > ttlMs ? "in time" : "early"];
+        return [await loss, performance.now() - testbed.startedMs > ttlMs ? "in time" : "early"];
       };
     },
   },
   session: {
     expected: "ok,PRECONDITION",
-    async hold(site) {
-      const old = site.client();
+    async hold(testbed) {
+      const old = testbed.client();
       const moved = untilMoved(old);
       await old.put("first", "");
       return async () => {
         const create = (client: SynodClient): Promise<string> => outcomeOf(client.put("job", "", { prevRevision: 0 }));
-        const fresh = site.client();
+        const fresh = testbed.client();
         await fresh.put("first", "");
         await moved;
         return [await create(fresh), await create(old)];
@@ -78,17 +78,17 @@ const LIBRARY: Record<string, Thing> = {
   },
   "open write": {
     expected: "OUTCOME_UNKNOWN,NOT_FOUND",
-    async hold(site, frozen) {
-      const client = site.client();
+    async hold(testbed, frozen) {
+      const client = testbed.client();
       await client.status();
       const outcome = outcomeOf(frozen.then(() => client.put("open", "", { idempotencyKey: "open" })));
-      return async () => [await outcome, await answerOf(site.http("kv/open"))];
+      return async () => [await outcome, await answerOf(testbed.http("kv/open"))];
     },
   },
   update: {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
-      const client = site.client();
+    async hold(testbed) {
+      const client = testbed.client();
       const moved = untilMoved(client);
       const read = Promise.withResolvers<unknown>();
       const outcome = outcomeOf(
@@ -103,8 +103,8 @@ const LIBRARY: Record<string, Thing> = {
   },
   "page of a list": {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
-      const client = site.client();
+    async hold(testbed) {
+      const client = testbed.client();
       const moved = untilMoved(client);
       for (const key of ["list/a", "list/b"]) await client.put(key, "x".repeat(1_100_000));
       const list = client.list("list/");
@@ -114,19 +114,19 @@ const LIBRARY: Record<string, Thing> = {
   },
   watch: {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
-      const watch = site.client().watch("watched/");
+    async hold(testbed) {
+      const watch = testbed.client().watch("watched/");
       await watch.begun;
       return () => outcomeOf(watch[Symbol.asyncIterator]().next());
     },
   },
   mirror: {
     expected: { empty: "m/new", inherited: "m/new,m/old", continued: "m/new,m/old" },
-    async hold(site) {
-      await site.http("kv/m/old", "PUT");
-      const mirror = await site.client().mirror("m/");
+    async hold(testbed) {
+      await testbed.http("kv/m/old", "PUT");
+      const mirror = await testbed.client().mirror("m/");
       return async () => {
-        await site.http("kv/m/new", "PUT");
+        await testbed.http("kv/m/new", "PUT");
         await expect.poll(() => mirror.has("m/new")).toBe(true);
         return [...mirror.keys()].sort();
       };
@@ -138,17 +138,17 @@ const LIBRARY: Record<string, Thing> = {
       inherited: "LOCK_HELD,LOCK_LOST,LOCK_LOST,ok",
       continued: "LOCK_HELD,ok,LOCK_LOST,ok",
     },
-    async hold(site) {
+    async hold(testbed) {
       const [held, work] = [Promise.withResolvers<HeldLock>(), Promise.withResolvers<void>()];
       const run = (lock: HeldLock): Promise<void> => {
         held.resolve(lock);
         return work.promise;
       };
-      const outcome = outcomeOf(site.client().withLock("lock", run, LONG));
+      const outcome = outcomeOf(testbed.client().withLock("lock", run, LONG));
       const { signal, client } = await held.promise;
       return async () => {
         const take = (waitMs: number): Promise<string> =>
-          outcomeOf(site.client().withLock("lock", () => {}, { waitMs }));
+          outcomeOf(testbed.client().withLock("lock", () => {}, { waitMs }));
         await untilAborted(signal);
         const during = [await take(0), await outcomeOf(client.put("fenced", ""))];
         work.resolve();
@@ -158,13 +158,13 @@ const LIBRARY: Record<string, Thing> = {
   },
   election: {
     expected: "leads again",
-    async hold(site) {
+    async hold(testbed) {
       let terms = 0;
       const lead = ({ signal }: HeldLock): Promise<void> => {
         terms += 1;
         return untilAborted(signal);
       };
-      void site.client().whileLeading("election", lead, LONG);
+      void testbed.client().whileLeading("election", lead, LONG);
       await expect.poll(() => terms).toBe(1);
       return () =>
         expect
@@ -175,83 +175,83 @@ const LIBRARY: Record<string, Thing> = {
   },
   registration: {
     expected: "written again",
-    hold: (site) =>
-      site
+    hold: (testbed) =>
+      testbed
         .client()
         .register("service", "", LONG)
-        .then(() => registered(site, "service")),
+        .then(() => registered(testbed, "service")),
   },
 };
 
-const HTTP: Record<string, Thing> = {
+const HTTP: Record<string, ClientState> = {
   "lease id: its key, its guard, a renewal, a revocation": {
     expected: {
       empty: "NOT_FOUND,LOCK_LOST,NO_SUCH_LEASE,NO_SUCH_LEASE",
       inherited: "ok,LOCK_LOST,LEASE_INHERITED,ok",
       continued: "ok,ok,ok,ok",
     },
-    async hold(site) {
-      const lease = await site.run("synod lease grant --ttl 600");
-      const { revision } = await site.client().put(`l/${lease}`, "", { lease });
+    async hold(testbed) {
+      const lease = await testbed.run("synod lease grant --ttl 600");
+      const { revision } = await testbed.client().put(`l/${lease}`, "", { lease });
       return async () => [
-        await answerOf(site.http(`kv/l/${lease}`)),
-        await answerOf(site.http(`kv/guarded?lockKey=l/${lease}&fencingToken=${revision}`, "PUT")),
-        await answerOf(site.http(`leases/${lease}/renew`, "POST")),
-        await answerOf(site.http(`leases/${lease}`, "DELETE")),
+        await answerOf(testbed.http(`kv/l/${lease}`)),
+        await answerOf(testbed.http(`kv/guarded?lockKey=l/${lease}&fencingToken=${revision}`, "PUT")),
+        await answerOf(testbed.http(`leases/${lease}/renew`, "POST")),
+        await answerOf(testbed.http(`leases/${lease}`, "DELETE")),
       ];
     },
   },
   "idempotency key": {
     expected: { empty: "version 1", inherited: "version 1", continued: "version 2" },
-    async hold(site) {
-      const put = (): Promise<Response> => site.http("kv/once", "PUT", { "idempotency-key": "once" });
+    async hold(testbed) {
+      const put = (): Promise<Response> => testbed.http("kv/once", "PUT", { "idempotency-key": "once" });
       await put();
-      return () => put().then(async () => `version ${(await site.http("kv/once")).headers.get("synod-version")}`);
+      return () => put().then(async () => `version ${(await testbed.http("kv/once")).headers.get("synod-version")}`);
     },
   },
   "revision with its cluster": {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
-      const written = await site.http("kv/swapped", "PUT");
+    async hold(testbed) {
+      const written = await testbed.http("kv/swapped", "PUT");
       const { revision } = (await written.json()) as { revision: number };
       const headers = { "synod-cluster": written.headers.get("synod-cluster") ?? "" };
-      return () => answerOf(site.http(`kv/swapped?prevRevision=${revision}`, "PUT", headers));
+      return () => answerOf(testbed.http(`kv/swapped?prevRevision=${revision}`, "PUT", headers));
     },
   },
   cursor: {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
-      for (const key of ["p/a", "p/b"]) await site.http(`kv/${key}`, "PUT");
-      const { cursor } = (await (await site.http("kv?prefix=p/&limit=1")).json()) as { cursor: string };
-      return () => answerOf(site.http(`kv?prefix=p/&cursor=${cursor}`));
+    async hold(testbed) {
+      for (const key of ["p/a", "p/b"]) await testbed.http(`kv/${key}`, "PUT");
+      const { cursor } = (await (await testbed.http("kv?prefix=p/&limit=1")).json()) as { cursor: string };
+      return () => answerOf(testbed.http(`kv?prefix=p/&cursor=${cursor}`));
     },
   },
   "event id": {
     expected: "OTHER_CLUSTER",
-    async hold(site) {
+    async hold(testbed) {
       const id = await firstMatch(
-        await site.http("watch", "GET", { accept: "text/event-stream" }),
+        await testbed.http("watch", "GET", { accept: "text/event-stream" }),
         /(?<=id: ).*(?=\n)/,
       );
-      return () => answerOf(site.http("watch", "GET", { "last-event-id": id }));
+      return () => answerOf(testbed.http("watch", "GET", { "last-event-id": id }));
     },
   },
 };
 
-const CLI: Record<string, Thing> = {
+const CLI: Record<string, ClientState> = {
   "synod watch": {
     expected: "1",
-    async hold(site) {
-      await site.http("kv/shown", "PUT");
-      const watch = site.start("synod watch shown --from 1");
+    async hold(testbed) {
+      await testbed.http("kv/shown", "PUT");
+      const watch = testbed.start("synod watch shown --from 1");
       await watch.says(/put +shown/);
       return () => watch.says(/SYNOD_ERR_OTHER_CLUSTER/).then(() => watch.ended);
     },
   },
   "synod lock": {
     expected: "115",
-    async hold(site) {
-      const lock = site.start("synod lock command --ttl 600 -- cat");
+    async hold(testbed) {
+      const lock = testbed.start("synod lock command --ttl 600 -- cat");
       lock.child.stdin?.write("running\n");
       await lock.says(/running/);
       return () => lock.says(/SYNOD_ERR_OTHER_CLUSTER/).then(() => lock.ended);
@@ -259,55 +259,55 @@ const CLI: Record<string, Thing> = {
   },
   "synod elect": {
     expected: "leads again",
-    async hold(site) {
-      const elect = site.start("synod elect worker --ttl 600 -- cat");
+    async hold(testbed) {
+      const elect = testbed.start("synod elect worker --ttl 600 -- cat");
       await elect.says(/process leads/);
       return () => elect.says(/no longer leads.*process leads/s).then(() => "leads again");
     },
   },
   "synod register": {
     expected: "written again",
-    hold(site) {
-      site.start("synod register pod here --ttl 600");
-      return registered(site, "pod");
+    hold(testbed) {
+      testbed.start("synod register pod here --ttl 600");
+      return registered(testbed, "pod");
     },
   },
 };
 
-export const OWN_THINGS = { ...LIBRARY, ...HTTP, ...CLI };
+export const OWN_CLIENT_STATE = { ...LIBRARY, ...HTTP, ...CLI };
 
 /** etcd itself must give the same results. */
-export const ETCD_THINGS: Record<string, Thing> = {
+export const ETCD_CLIENT_STATE: Record<string, ClientState> = {
   "etcd's lock: its holders, a renewal": {
     expected: { empty: "0,0", inherited: "1,600", continued: "1,600" },
-    async hold(site) {
-      const { ID } = await site.etcd("lease/grant", { TTL: 600 });
-      const { key } = await site.etcd("lock/lock", { name: btoa("mutex"), lease: ID });
+    async hold(testbed) {
+      const { ID } = await testbed.etcd("lease/grant", { TTL: 600 });
+      const { key } = await testbed.etcd("lock/lock", { name: btoa("mutex"), lease: ID });
       return async () => {
         // If ids repeated, this lease would get the old one's.
-        await site.etcd("lease/grant", { TTL: 500 });
-        const { count = 0 } = await site.etcd("kv/range", { key });
-        return [count, (await site.etcd("lease/keepalive", { ID })).result?.["TTL"] ?? 0];
+        await testbed.etcd("lease/grant", { TTL: 500 });
+        const { count = 0 } = await testbed.etcd("kv/range", { key });
+        return [count, (await testbed.etcd("lease/keepalive", { ID })).result?.["TTL"] ?? 0];
       };
     },
   },
   "etcd's revision of an unchanged key": {
     expected: { empty: "false", inherited: "true", continued: "true" },
-    async hold(site) {
+    async hold(testbed) {
       const key = btoa("compared");
-      const compare = [{ key, target: "MOD", mod_revision: (await site.etcd("kv/put", { key })).header?.revision }];
-      return async () => (await site.etcd("kv/txn", { compare }))["succeeded"] === true;
+      const compare = [{ key, target: "MOD", mod_revision: (await testbed.etcd("kv/put", { key })).header?.revision }];
+      return async () => (await testbed.etcd("kv/txn", { compare }))["succeeded"] === true;
     },
   },
   "etcd's watch position": {
     expected: { empty: "events", inherited: "compact_revision", continued: "events" },
-    async hold(site) {
+    async hold(testbed) {
       const key = btoa("position");
-      const put = async (): Promise<number> => Number((await site.etcd("kv/put", { key })).header?.revision);
+      const put = async (): Promise<number> => Number((await testbed.etcd("kv/put", { key })).header?.revision);
       const start_revision = (await put()) + 1;
       return async () => {
         while ((await put()) < start_revision);
-        const stream = await site.etcdStream("watch", { create_request: { key, start_revision } });
+        const stream = await testbed.etcdStream("watch", { create_request: { key, start_revision } });
         return firstMatch(stream, /events|compact_revision/);
       };
     },

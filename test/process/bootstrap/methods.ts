@@ -5,55 +5,55 @@ import { bootstrapOf, makeBootstrap } from "../../../src/controller/reconcile/bo
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
 import { STEP_TIMEOUT_MS } from "../../harness/process/cluster.ts";
-import type { Site } from "./site.ts";
+import type { Testbed } from "./testbed.ts";
 
 /** A new cluster begins with nothing, a state under new revisions, or a state whose revisions go on. */
 export type Start = "empty" | "inherited" | "continued";
 
-export interface Way {
+export interface BootstrapMethod {
   readonly name: string;
   readonly start: Start;
   /** The command of member a, in both clusters. */
-  readonly member: (site: Site) => string;
+  readonly member: (testbed: Testbed) => string;
   readonly needsEtcd?: true;
   /** Runs while the old cluster serves. */
-  readonly save?: (site: Site) => Promise<unknown>;
+  readonly save?: (testbed: Testbed) => Promise<unknown>;
   readonly keepsDirectory?: true;
   /** Runs when the old cluster is gone. If it begins an empty cluster, it begins the old one too. */
-  readonly begin: (site: Site, member: string) => Promise<void>;
+  readonly begin: (testbed: Testbed, member: string) => Promise<void>;
 }
 
-const unlisted = ({ at }: Site): string => `synod node --name a --data a --listen ${at.a} --etcd-listen ${at.etcd}`;
-const node = (site: Site): string => `${unlisted(site)} --without-key --peers a=${site.at.a}`;
-const dev = ({ at }: Site): string => `synod dev --nodes 1 --data a --port ${at.a.split(":")[1]}`;
-const etcdPlace = ({ at }: Site): string =>
+const unlisted = ({ at }: Testbed): string => `synod node --name a --data a --listen ${at.a} --etcd-listen ${at.etcd}`;
+const node = (testbed: Testbed): string => `${unlisted(testbed)} --without-key --peers a=${testbed.at.a}`;
+const dev = ({ at }: Testbed): string => `synod dev --nodes 1 --data a --port ${at.a.split(":")[1]}`;
+const etcdPlace = ({ at }: Testbed): string =>
   `--name a --data-dir a --initial-cluster a=http://${at.a} --initial-advertise-peer-urls http://${at.a}`;
-const etcd = (site: Site): string => `etcd ${etcdPlace(site)} --listen-peer-urls http://${site.at.a}
-  --listen-client-urls http://${site.at.etcd} --advertise-client-urls http://${site.at.etcd}`;
-const synodEtcd = (site: Site): string => `synod ${etcd(site)}`;
+const etcd = (testbed: Testbed): string => `etcd ${etcdPlace(testbed)} --listen-peer-urls http://${testbed.at.a}
+  --listen-client-urls http://${testbed.at.etcd} --advertise-client-urls http://${testbed.at.etcd}`;
+const synodEtcd = (testbed: Testbed): string => `synod ${etcd(testbed)}`;
 
-const backUp = (site: Site): Promise<string> => site.run("synod backup save saved");
-const snapshot = (site: Site): Promise<string> =>
-  site.run(`etcdctl --endpoints ${site.at.etcd} --user root:secret snapshot save saved`);
+const backUp = (testbed: Testbed): Promise<string> => testbed.run("synod backup save saved");
+const snapshot = (testbed: Testbed): Promise<string> =>
+  testbed.run(`etcdctl --endpoints ${testbed.at.etcd} --user root:secret snapshot save saved`);
 
-const again: Way["begin"] = (site, member) => site.serve(member);
-const forced: Way["begin"] = (site, member) => site.serve(`${member} --force-new-cluster`);
+const again: BootstrapMethod["begin"] = (testbed, member) => testbed.serve(member);
+const forced: BootstrapMethod["begin"] = (testbed, member) => testbed.serve(`${member} --force-new-cluster`);
 
-function after(command: (site: Site) => string): Way["begin"] {
-  return (site, member) => site.run(command(site)).then(() => site.serve(member));
+function after(command: (testbed: Testbed) => string): BootstrapMethod["begin"] {
+  return (testbed, member) => testbed.run(command(testbed)).then(() => testbed.serve(member));
 }
 
-async function restoreThree(site: Site): Promise<void> {
-  const { at } = site;
+async function restoreThree(testbed: Testbed): Promise<void> {
+  const { at } = testbed;
   const place = (name: string): string => `--name ${name} --data ${name} --peers a=${at.a},b=${at.b},c=${at.c}`;
   const member = (name: "a" | "b" | "c"): string => `synod node ${place(name)} --listen ${at[name]} --without-key`;
-  for (const name of ["a", "b", "c"]) await site.run(`synod backup restore saved ${place(name)}`);
-  await site.serve(`${member("a")} --etcd-listen ${at.etcd}`, member("b"), member("c"));
+  for (const name of ["a", "b", "c"]) await testbed.run(`synod backup restore saved ${place(name)}`);
+  await testbed.serve(`${member("a")} --etcd-listen ${at.etcd}`, member("b"), member("c"));
 }
 
 /** Sends the operator's record to three members without a list. */
-async function bootstrapThree(site: Site, member: string): Promise<void> {
-  const { at } = site;
+async function bootstrapThree(testbed: Testbed, member: string): Promise<void> {
+  const { at } = testbed;
   const others = (["b", "c"] as const).map((name) => `synod node --name ${name} --data ${name} --listen ${at[name]}`);
   const client = (address: string) => new MemberClient(`http://${address}`, { timeoutMs: STEP_TIMEOUT_MS });
   const voterAt = async (address: string) => {
@@ -67,16 +67,16 @@ async function bootstrapThree(site: Site, member: string): Promise<void> {
     const record = bootstrapOf({ ...configMap, metadata: { creationTimestamp: new Date() } });
     for (const { id, address } of voters) await client(address).bootstrap(id, record);
   };
-  await Promise.all([site.serve(member, ...others), send()]);
+  await Promise.all([testbed.serve(member, ...others), send()]);
 }
 
-export function hasOwnApi({ member }: Way): boolean {
+export function hasOwnApi({ member }: BootstrapMethod): boolean {
   return member !== etcd && member !== synodEtcd;
 }
 
-export const WAYS: readonly Way[] = [
+export const BOOTSTRAP_METHODS: readonly BootstrapMethod[] = [
   { name: "synod node --peers", start: "empty", member: node, begin: again },
-  { name: "synod dev", start: "empty", member: dev, begin: (site, member) => site.serveDev(member) },
+  { name: "synod dev", start: "empty", member: dev, begin: (testbed, member) => testbed.serveDev(member) },
   { name: "the operator's record", start: "empty", member: unlisted, begin: bootstrapThree },
   { name: "synod etcd on an empty directory", start: "empty", member: synodEtcd, begin: again },
   { name: "real etcd on an empty directory", start: "empty", member: etcd, needsEtcd: true, begin: again },
@@ -120,7 +120,7 @@ export const WAYS: readonly Way[] = [
     needsEtcd: true,
     save: snapshot,
     begin: after(
-      (site) => `etcdutl snapshot restore saved ${etcdPlace(site)} --bump-revision 1000000 --mark-compacted`,
+      (testbed) => `etcdutl snapshot restore saved ${etcdPlace(testbed)} --bump-revision 1000000 --mark-compacted`,
     ),
   },
   {
@@ -137,6 +137,6 @@ export const WAYS: readonly Way[] = [
     member: etcd,
     needsEtcd: true,
     save: snapshot,
-    begin: after((site) => `etcdutl snapshot restore saved ${etcdPlace(site)}`),
+    begin: after((testbed) => `etcdutl snapshot restore saved ${etcdPlace(testbed)}`),
   },
 ];

@@ -3,11 +3,11 @@ import { createServer } from "node:http";
 import { type MemberOptions, startMember } from "../../src/replica/embedded/index.ts";
 import { defineMachine, startReplica } from "../../src/replica/index.ts";
 
-const [way, port, json = ""] = process.argv.slice(2);
+const [mode, port, json = ""] = process.argv.slice(2);
 const options = JSON.parse(json) as MemberOptions;
 const limit = { timeoutMs: 1_000 };
 const counter = defineMachine({ initial: { count: 0 }, apply: (state, by: number) => (state.count += by) });
-const member = await (way === "startMember" ? startMember(options) : startReplica(counter, options));
+const member = await (mode === "startMember" ? startMember(options) : startReplica(counter, options));
 void member.failed.then(() => process.exit(1));
 
 async function write(): Promise<number> {

@@ -6,7 +6,7 @@ import { clusterFile, Program, type Scratch } from "../harness/program.ts";
 
 /** A cluster of two. So a write proves that both members work. */
 export interface Pair {
-  readonly way: string;
+  readonly mode: string;
   readonly directory: string;
   /** All that the test has started so far. */
   readonly programs: readonly Program[];
@@ -15,14 +15,14 @@ export interface Pair {
   write(): Promise<number>;
 }
 
-export const WAYS = ["synod node", "synod etcd", "synod dev", "startMember", "startReplica"] as const;
-type Way = (typeof WAYS)[number];
+export const RUN_MODES = ["synod node", "synod etcd", "synod dev", "startMember", "startReplica"] as const;
+type RunMode = (typeof RUN_MODES)[number];
 
-export async function startPair(way: Way, scratch: Scratch, env: Record<string, string>): Promise<Pair> {
+export async function startPair(mode: RunMode, scratch: Scratch, env: Record<string, string>): Promise<Pair> {
   const directory = scratch.directory();
   const ports = await freePorts(4);
   const programs: Program[] = [];
-  let restarts = way === "synod node" || way === "synod etcd";
+  let restarts = mode === "synod node" || mode === "synod etcd";
   /** Does what systemd, Compose and the kubelet do. */
   function run(command: readonly string[]): void {
     const program = new Program(command, env);
@@ -33,26 +33,26 @@ export async function startPair(way: Way, scratch: Scratch, env: Record<string, 
     restarts = false;
     return Promise.all(programs.map(({ child, ended }) => (child.kill(), ended)));
   });
-  if (way === "synod dev") run([...SYNOD, "dev", "--nodes=2", "--port=0", `--data=${directory}`]);
-  else for (const index of [0, 1]) run(commandOf(way, directory, ports, index));
-  const nodes = () => (way === "synod dev" ? clusterFile(directory).nodes : []);
+  if (mode === "synod dev") run([...SYNOD, "dev", "--nodes=2", "--port=0", `--data=${directory}`]);
+  else for (const index of [0, 1]) run(commandOf(mode, directory, ports, index));
+  const nodes = () => (mode === "synod dev" ? clusterFile(directory).nodes : []);
   return {
-    way,
+    mode,
     directory,
     programs,
     pids: () =>
       [...programs.map(({ child }) => child).filter(({ exitCode }) => exitCode === null), ...nodes()].flatMap(
         ({ pid }) => pid ?? [],
       ),
-    write: async () => writeTo(way, nodes()[0]?.url ?? `http://127.0.0.1:${ports[way === "synod node" ? 0 : 2]}`),
+    write: async () => writeTo(mode, nodes()[0]?.url ?? `http://127.0.0.1:${ports[mode === "synod node" ? 0 : 2]}`),
   };
 }
 
-function commandOf(way: Way, directory: string, ports: readonly number[], index: number): string[] {
+function commandOf(mode: RunMode, directory: string, ports: readonly number[], index: number): string[] {
   const name = `m${index}`;
   const [data, listen, clientPort] = [join(directory, name), `127.0.0.1:${ports[index]}`, `${ports[index + 2]}`];
   const peers = `m0=localhost:${ports[0]},m1=localhost:${ports[1]}`;
-  if (way === "synod node")
+  if (mode === "synod node")
     return [
       ...SYNOD,
       "node",
@@ -62,7 +62,7 @@ function commandOf(way: Way, directory: string, ports: readonly number[], index:
       `--peers=${peers}`,
       "--without-key",
     ];
-  if (way === "synod etcd")
+  if (mode === "synod etcd")
     return [
       ...SYNOD,
       "etcd",
@@ -74,11 +74,11 @@ function commandOf(way: Way, directory: string, ports: readonly number[], index:
       ...["listen", "advertise"].map((kind) => `--${kind}-client-urls=http://127.0.0.1:${clientPort}`),
     ];
   const options = JSON.stringify({ name, data, listen, peers, key: "c4".repeat(32) });
-  return [process.execPath, join(import.meta.dirname, "guest.ts"), way, clientPort, options];
+  return [process.execPath, join(import.meta.dirname, "embedding-app.ts"), mode, clientPort, options];
 }
 
-async function writeTo(way: Way, url: string): Promise<number> {
-  const [method, path] = way === "synod etcd" ? ["POST", "v3/kv/put"] : ["PUT", "v1/kv/k"];
+async function writeTo(mode: RunMode, url: string): Promise<number> {
+  const [method, path] = mode === "synod etcd" ? ["POST", "v3/kv/put"] : ["PUT", "v1/kv/k"];
   const response = await fetch(`${url}/${path}`, {
     method,
     body: '{"key":"aw=="}',
