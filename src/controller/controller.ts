@@ -203,7 +203,8 @@ export class Controller {
   }
 
   /**
-   * A stop ends each pass at its next read. On a slow API server, a whole pass would outlast the pod's grace period.
+   * Counts a request. During shutdown it also aborts each pass at its next read, because on a slow API server a whole
+   * pass would outlast the pod's grace period.
    */
   #beforeRequest({ verb, kind }: SentRequest): void {
     if (this.#stopping && kind !== "Lease" && (verb === "get" || verb === "list")) this.#assertHeld();

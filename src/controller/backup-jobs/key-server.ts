@@ -1,4 +1,5 @@
-// A pod's log is cut at some size, and others can read it. So a job hands out keys through a port-forward.
+// A job serves an archive's keys to the CLI through a port-forward. The pod's log would not do, because it is truncated
+// and others can read it.
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
@@ -15,9 +16,9 @@ import { encodeKeys } from "../../backup/revert/key-file.ts";
 import { keysInState } from "../../backup/revert/sources.ts";
 import { readBackup } from "../../backup/archive/backup-location.ts";
 
-/** The job answers from memory, so only a dead link is silent for this long. */
+/** The idle timeout of the request for keys. The job answers from memory, so only a dead connection reaches it. */
 const SILENCE_MS = 60_000;
-/** The notes must fit into a header. */
+/** The most progress messages and warnings to pass on, because they must fit into an HTTP header. */
 const MAX_NOTES = 16;
 
 export interface KeysTask {
@@ -25,7 +26,10 @@ export interface KeysTask {
   readonly location: string;
   readonly point: PointFlags;
   readonly port: number;
-  /** The SHA-256 of the caller's secret. The permissions to read the job and to forward a port must not give the keys. */
+  /**
+   * The SHA-256 of a secret that only the CLI knows. Without it, anybody who may read the Job and forward a port could
+   * read the keys.
+   */
   readonly secretHash: string;
 }
 
@@ -36,7 +40,7 @@ export async function serveKeys({ location, point, port, secretHash }: KeysTask,
   const warn = (line: string): void => say(`Warning: ${line}`);
   const { state } = await readBackup(location, pointOf(point), { ...narrator, say, warn });
   const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
-  // When a pod closes a connection, Kubernetes can drop the bytes that are still on their way.
+  // Leave it to the client to close the connection: when a pod closes one, Kubernetes can drop the bytes in flight.
   const server = createCountedServer(
     new MemoryAccounting(SMALL_SERVER_BYTES),
     { keepAliveTimeout: 0 },
@@ -50,7 +54,7 @@ export async function serveKeys({ location, point, port, secretHash }: KeysTask,
   await once(server.listen(port, "127.0.0.1"), "close");
 }
 
-/** The other end. Undefined while the job does not answer. */
+/** The client of `serveKeys`. Resolves with undefined if the job does not answer yet. */
 export async function askForKeys(url: string, secret: string, prefix: string) {
   const call = request(url, { method: "POST", headers: { authorization: secret }, timeout: SILENCE_MS });
   call.on("timeout", () => call.destroy()).on("error", () => {});

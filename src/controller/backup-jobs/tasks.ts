@@ -21,7 +21,7 @@ import { refuseStaleRestore } from "../../backup/restore/stale-restore.ts";
 import { restoreSnapshot } from "../../etcd/snapshot/import-snapshot.ts";
 import { type KeysTask, serveKeys } from "./key-server.ts";
 
-/** A report must fit into a termination message. */
+/** The most warnings or findings in a report, because it must fit into the pod's termination message. */
 const MAX_NOTES = 8;
 
 export interface ArchivePoint {
@@ -71,7 +71,7 @@ export async function runInPod(task: Task, file: string, narrator: Narrator): Pr
   try {
     await writeFile(file, packMessage((await runTask(task, narrator)) ?? {}));
   } catch (error) {
-    // Kubernetes would take the last 2 KiB of the log, and so cut off the beginning of a long error.
+    // Write the error ourselves. Kubernetes would use the last 2 KiB of the log, and cut off the start of a long error.
     if (error instanceof SynodError)
       await writeFile(file, Buffer.from(printable(`${error.code}: ${error.message}`)).subarray(0, MAX_MESSAGE_BYTES));
     throw error;
@@ -89,12 +89,15 @@ export function runTask(task: Task, narrator: Narrator): Promise<object | void> 
 async function restore(task: Task & { readonly step: "restore" }, narrator: Narrator): Promise<RestoreReport> {
   if (task.location.endsWith(".db")) return restoreSnapshot(task.location, task, narrator).then(() => ({}));
   const reportOf = (rules: BackupFacts["rules"]): RestoreReport => (task.withRules && rules ? { rules } : {});
-  // Rules that do not fit must stop the restore while the directory is still empty.
+  // Throws if the access rules do not fit into the report. That must stop the restore while the directory is empty.
   const keepRules = (rules: BackupFacts["rules"]): string => packMessage(reportOf(rules));
   return reportOf((await restoreMember(task.location, { ...task, keepRules }, narrator))?.facts.rules);
 }
 
-/** The member may still run, so this takes no lock. Without a quorum, it applies nothing. */
+/**
+ * Inspects a member's data directory. Takes no lock, because the member may still run; without a quorum, it applies
+ * nothing meanwhile.
+ */
 async function read(data: string): Promise<VolumeReport> {
   const fileSystem = new NodeFileSystem();
   try {

@@ -5,7 +5,7 @@ import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../secu
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 
-/** A unit of time. */
+/** One day, in milliseconds. */
 const DAY_MS = 86_400_000;
 /** How long clients get to learn of a new CA before it starts to sign certificates. */
 const GRACE_MS = DAY_MS;
@@ -103,7 +103,10 @@ function expiresSoon({ current }: ClusterCa, nowMs: number): boolean {
   return new X509Certificate(current.cert).validToDate.getTime() - nowMs < REPLACE_BEFORE_MS;
 }
 
-/** Elapsed time alone is not enough: the controller may have been down ever since it published the new CA. */
+/**
+ * Whether the previous CAs can be dropped: the members' certificate must come from the new CA. Elapsed time alone is
+ * not enough: the controller may have been down ever since it published the new CA.
+ */
 function mayDropPrevious({ previous, publishedMs }: ClusterCa, serverPem: string, nowMs: number): boolean {
   const [served] = certificatesIn(serverPem);
   if (served === undefined || nowMs - publishedMs < OVERLAP_MS) return false;

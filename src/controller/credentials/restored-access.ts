@@ -8,7 +8,10 @@ import type { Files } from "./files.ts";
 
 const COPY_FILE = "restored-access.json";
 
-/** Empty without restored rules. If the spec replaces them, the copy follows it, so that no revoked permission returns. */
+/**
+ * The file with the copy, which is empty unless the cluster has restored rules. If the spec overrides them, the copy
+ * holds the spec's rules, so that a revoked permission cannot come back.
+ */
 export function copyRestoredAccess(cluster: PaxosCluster): Files {
   return { [COPY_FILE]: cluster.status?.restoredAccess === undefined ? "" : JSON.stringify(clientRules(cluster)) };
 }
@@ -28,7 +31,7 @@ export function inheritRestoredAccess(
   return { ...cluster, status: { ...cluster.status, restoredAccess: readCopy(copy) } };
 }
 
-/** A damaged copy grants nothing, because the default rules would open the data. */
+/** Parses the copied rules. A corrupt copy grants nothing, because the default rules could expose the data. */
 function readCopy(copy: string): readonly AccessRuleSpec[] {
   try {
     return rulesOnKubernetes(JSON.parse(copy));

@@ -13,10 +13,13 @@ import { isKind, type Kind, pathOf, type Place } from "./resources.ts";
 /** The API group of SecurityContextConstraints, which only OpenShift has. */
 const OPENSHIFT_GROUP = "security.openshift.io";
 
-/** For one call to Kubernetes. It is twice the 5 s for a request that the controller is built to work with. */
+/** The timeout for one request to the API server: twice the 5 s latency that the controller is designed to tolerate. */
 const REQUEST_MS = 10_000;
 const PAGE_OBJECTS = 500;
-/** Anybody can give huge objects our labels. This is more than the largest object that the API server stores. */
+/**
+ * The size limit of a list response, needed because anybody can put our labels on huge objects. It exceeds the largest
+ * object that the API server stores.
+ */
 const MAX_LIST_BYTES = 8 * 1024 * 1024;
 const MAX_PAGES = 1_000;
 /** Maximum length of a line in a watch response. No object that the API server can store comes close. */

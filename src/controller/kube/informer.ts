@@ -20,7 +20,7 @@ export interface InformerOptions<Kept> {
   readonly relistMs?: number;
 }
 
-/** A new list repairs what a watch may have missed. It waits for nothing. */
+/** How often to list all objects again, to pick up changes that a watch may have missed. */
 const RELIST_MS = 5 * 60_000;
 /** A watch ends after this time, so a dead connection is noticed. The next watch continues from there. */
 const WATCH_SECONDS = 120;

@@ -12,7 +12,7 @@ export interface Connection {
 
 const ANY_ANCHOR = { allowPartialTrustChain: true };
 
-/** Like kubectl, it trusts the cluster's CA also if that is an intermediate one. */
+/** A KubeConfig that, like kubectl, trusts the cluster's CA even if it is an intermediate CA. */
 class AnchoredKubeConfig extends KubeConfig {
   override createDispatcherOptions(...given: Parameters<KubeConfig["createDispatcherOptions"]>): DispatcherOptions {
     const options = super.createDispatcherOptions(...given);
@@ -22,7 +22,7 @@ class AnchoredKubeConfig extends KubeConfig {
     return options;
   }
 
-  /** Port forwarding connects in this way. */
+  /** Applies the same trust to port forwarding, which does not use the dispatcher. */
   override applyToHTTPSOptions(options: Parameters<KubeConfig["applyToHTTPSOptions"]>[0]): Promise<void> {
     return super.applyToHTTPSOptions(Object.assign(options, ANY_ANCHOR));
   }

@@ -75,7 +75,7 @@ export function unansweredError(what: string, error: unknown): KubeError {
 }
 
 function outcomeOf(status: number, reason: string | null, message: string): KubeOutcome {
-  // The server answers both with the status 500, although a retry does not help.
+  // The API server reports both of these errors with HTTP 500, although a retry does not help.
   if (message.includes("failed calling webhook")) return "webhookFailed";
   if (message.includes("failed to create typed patch object")) return "invalid";
   switch (status) {

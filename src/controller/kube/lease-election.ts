@@ -9,9 +9,9 @@ import { apiVersionOf } from "./resources.ts";
 const LEASE_MS = 15_000;
 /** The holder may act for this long after it sent a renewal. That covers this request and the next one, at 5 s each. */
 const TERM_MS = 13_000;
-/** From the start of one renewal to the start of the next, so that a slow answer shortens the pause. */
+/** The interval between the starts of two renewals, so that a slow response shortens the pause. */
 const RENEW_MS = 5_000;
-/** The same after a failure. */
+/** The interval until the next attempt after a failure. */
 const RETRY_MS = 1_000;
 
 export interface LeaseElectionOptions {
@@ -130,8 +130,8 @@ export class LeaseElection {
     }
     const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
     if (lease === null) return this.#take(null);
-    // The answer to a renewal was lost, or somebody edited the Lease. If this process has not written it, an earlier
-    // process had the same identity.
+    // The Lease still names this process: the response to a renewal was lost, or somebody edited the Lease. Renew it
+    // only if this process wrote it, because an earlier one may have had the same identity.
     if (holderOf(lease) === identity && this.#written !== null) return this.#take(lease);
     this.#written = null;
     this.#lose();

@@ -32,7 +32,7 @@ export class PodTunnel {
       abortable.applyToHTTPSOptions = (options) => config.applyToHTTPSOptions(Object.assign(options, { signal }));
       const forward = new PortForward(abortable);
       const upstream = (await forward.portForward(namespace, pod, [port], output, null, input)) as WebSocket;
-      // Otherwise a large answer would pile up here while its caller is slow.
+      // Apply backpressure, or a large response would pile up in memory while the local client is slow.
       upstream.on("message", () => output.writableNeedDrain && upstream.pause());
       output.on("drain", () => upstream.resume());
       await once(upstream, "close", { signal }).finally(() => upstream.terminate());
@@ -61,7 +61,7 @@ export class PodTunnel {
       this.#sockets.delete(socket);
       this.#waiting.delete(socket);
     });
-    // A socket that nobody reads would not notice that its caller has left.
+    // Start reading at once, because an unread socket does not notice that its client has disconnected.
     this.#waiting.set(socket, socket.pipe(new PassThrough()));
     if (this.#cancelPause === null) this.#admit();
   }

@@ -21,13 +21,17 @@ export const CREDENTIALS_ENV: Readonly<V1EnvVar> = { name: "SYNOD_CREDENTIALS", 
 /** Holds the scratch member's data, and a full backup until it is uploaded. */
 const SCRATCH_MOUNT = { name: "synod-scratch", mountPath: "/tmp" };
 /**
- * A stop or a deleted namespace ends all pods at once, and members take writes while they hand over. So the archiver
- * goes on for this long. That also covers the start of its successor.
+ * How long the archiver keeps running after its pod is told to stop. Stopping a cluster or deleting its namespace ends
+ * all pods at once, and members still take writes while they hand over. The time also covers the start of the next
+ * archiver.
  */
 const LINGER_SECONDS = 10;
-/** The archiver's own process runs beside the scratch member that checks a full backup. */
+/** Memory for the archiver's own process, on top of that of the scratch member that verifies a full backup. */
 const OWN_MEMORY_MIB = 160;
-/** Kubernetes would leave the archiver on a dead node for five minutes. It obeys the first toleration that matches. */
+/**
+ * Tolerations that move the archiver off a dead node after 5 s instead of the default five minutes. They must precede
+ * the spec's, because Kubernetes uses the first toleration that matches.
+ */
 const LEAVE_DEAD_NODES = ["unreachable", "not-ready"].map((taint) => ({
   key: `node.kubernetes.io/${taint}`,
   operator: "Exists",
@@ -50,7 +54,8 @@ export function archiver(
       replicas: archives ? 1 : 0,
       revisionHistoryLimit: 0,
       selector: { matchLabels: archiverLabels(metadata.name) },
-      // A new pod may need the old one's volume or quota. Recreate would wait forever for a pod on a dead node.
+      // Stop the old pod first, because the new one may need its volume or quota. The Recreate strategy would wait
+      // forever for a pod on a dead node.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       template: backupPod(cluster, archiverPod(cluster, spec.backup), assignsUsers),
     },
@@ -60,7 +65,8 @@ export function archiver(
 function archiverPod(cluster: PaxosCluster, place: NonNullable<PaxosClusterSpec["backup"]>): BackupPod {
   const { metadata, spec } = cluster;
   const { retention } = place;
-  // The Service is slow to follow a member that ends, but it covers those that a smaller size has yet to remove.
+  // List each member directly, because the Service is slow to drop one that stops. List the Service too, because it
+  // covers the members that a scale-down has yet to remove.
   const members = Array.from({ length: spec.replicas }, (_, ordinal) => memberAddress(cluster, ordinal));
   const endpoints = [...members, `${clientHost(cluster)}:${MEMBER_PORT}`].map((address) => `https://${address}`);
   return {

@@ -22,7 +22,10 @@ export function locationIn({ s3 }: BackupPlace, { metadata }: PaxosCluster, path
   return `s3://${[s3.bucket, ...prefix, path ?? `${metadata.namespace}/${metadata.name}`].join("/")}`;
 }
 
-/** Only the mount is read-only. A read-only claim would not get the pod's group, and could clash with the archiver's. */
+/**
+ * Connects a pod to the archive. `readOnly` applies to the mount, not the claim. A read-only claim would not get the
+ * pod's group, and could clash with the archiver's.
+ */
 export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean): PodAccess {
   if (s3 !== undefined) return accessToBucket(s3);
   return {
@@ -32,7 +35,9 @@ export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean)
   };
 }
 
-/** The keys are files, because the kubelet keeps those up to date. A variable would need a restart. */
+/**
+ * Mounts the S3 credentials as files, which the kubelet keeps up to date. Environment variables would need a restart.
+ */
 function accessToBucket({ endpoint, region, credentialsSecret, caConfigMap }: BucketSpec): PodAccess {
   const files = (name: string, ...keys: string[]) => ({ name, items: keys.map((key) => ({ key, path: key })) });
   const sources = [

@@ -38,7 +38,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod, assignsUsers: b
  */
 function sharingOf({ claimName }: BackupPlace): { labels: Record<string, string>; affinity: V1Affinity } | null {
   if (claimName === undefined) return null;
-  // The value of a label is shorter than a name, and must end with a letter or digit.
+  // Shorten the claim's name to a valid label value: at most 63 characters, ending with a letter or digit.
   const labels = { "synod.dev/archive-claim": claimName.slice(0, 63).replace(/[-.]+$/, "") };
   const podAffinityTerm = { labelSelector: { matchLabels: labels }, topologyKey: "kubernetes.io/hostname" };
   return {

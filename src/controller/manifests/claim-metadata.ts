@@ -5,7 +5,10 @@ import { keptMetadata } from "./kept-objects.ts";
 
 type Metadata = Pick<V1ObjectMeta, "labels" | "annotations">;
 
-/** The labels and annotations of `spec.storage`. A record of them tells them apart from those that others add. */
+/**
+ * The labels and annotations of `spec.storage`. An extra annotation lists them, to tell them apart from those that
+ * others add.
+ */
 export function claimMetadata({ spec }: PaxosCluster): Metadata {
   const { labels = {}, annotations = {} } = spec.storage;
   if (Object.keys({ ...labels, ...annotations }).length === 0) return {};

@@ -19,7 +19,7 @@ const STARTUP_SECONDS = 600;
 /** The fields of the container that only members have. */
 export function memberContainer(cluster: PaxosCluster): V1Container {
   const { spec } = cluster;
-  // Members allow every IP address, so a new one need not restart them.
+  // Leave out IP addresses. Members allow them all anyway, and a changed variable would restart the pods.
   const hosts = (spec.security?.allowedHosts ?? []).filter((host) => !/^[\d.]+$|:/.test(host));
   return {
     name: CONTAINER,

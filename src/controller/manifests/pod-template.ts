@@ -9,9 +9,15 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
  * cheap.
  */
 const GROUP = 65_532;
-/** On a busy node, a pod without requests gets so little CPU that it fails its probes. It is also evicted first. */
+/**
+ * The default resource requests. On a busy node, a pod without requests gets so little CPU that it fails its probes. It
+ * is also evicted first.
+ */
 const REQUESTS = { cpu: "100m", memory: "256Mi" };
-/** The network policy would keep a sidecar from its control plane, so its pod would never be ready. */
+/**
+ * Opts out of service meshes. The NetworkPolicy would block a sidecar from its control plane, so the pod would never be
+ * ready.
+ */
 const OUTSIDE_MESHES = {
   labels: { "sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none" },
   annotations: { "linkerd.io/inject": "disabled" },

@@ -9,7 +9,7 @@ import { argsOf, pointIn, taskJob } from "./task-job.ts";
 
 /** The controller deletes the job when the cluster has started. Otherwise Kubernetes does, after this time. */
 const KEEP_SECONDS = 86_400;
-/** The kubelet waits up to five minutes between two attempts, so these last for days. */
+/** The restore job's `backoffLimit`. The kubelet waits up to five minutes between attempts, so this lasts for days. */
 const ATTEMPTS = 1_000;
 /** The job's annotation with its `sourceText`. */
 export const SOURCE_ANNOTATION = "synod.dev/restores";

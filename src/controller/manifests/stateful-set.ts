@@ -15,7 +15,9 @@ const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
 const GRACE_SECONDS = 30;
 /** Readable by the owner and the group. The pod's user belongs to that group. */
 const KEY_MODE = 0o440;
-/** A zone weighs more than a node, because its loss takes all of its nodes. */
+/**
+ * Anti-affinity weights. Spreading over zones matters more than over nodes, because a zone fails with all its nodes.
+ */
 const WEIGHTS = { [ZONE_LABEL]: 100, "kubernetes.io/hostname": 30 };
 
 /** Inputs other than the spec that the objects depend on. */
@@ -79,8 +81,8 @@ function memberRole(cluster: PaxosCluster): Role {
 }
 
 /**
- * By default, members prefer to be apart. A spread constraint for zones cannot say that: on nodes without a zone, it
- * makes the scheduler ignore the constraint for nodes too.
+ * Spreads members over zones and nodes, by default with a preferred anti-affinity. A topology spread constraint for
+ * zones would not work: on nodes without a zone, it makes the scheduler ignore the constraint for nodes too.
  */
 function spreading({ metadata, spec: { affinity, topologySpreadConstraints } }: PaxosCluster): Partial<V1PodSpec> {
   // Without a selector, a rule would match no pods and have no effect.

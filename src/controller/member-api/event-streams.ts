@@ -55,9 +55,12 @@ const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
 const IDLE_MS = 40_000;
 /** Enough for 250 clusters of the maximum size, 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
-/** Passes still publish the leader of a cluster without streams, only later. */
+/**
+ * Keeps one namespace from using all streams. A cluster without streams still gets its leader published by the next
+ * pass.
+ */
 const MAX_STREAMS_PER_NAMESPACE = 300;
-/** A pod can run any image, and must not keep the controller busy. */
+/** Limits the rate at which a stream is read, because a pod can run any image and must not keep the controller busy. */
 const BYTES_PER_MILLISECOND = 500;
 /** A replica keeps this many elections of each pod, and reports them when it gets the Lease. */
 const MAX_ELECTIONS = 8;
@@ -157,7 +160,7 @@ export class EventStreams {
 
   #receive(stream: Stream, { id, type, data }: StreamEvent): void {
     const { onChange, onLeader } = this.#options;
-    // The id goes into a header, where other characters would throw.
+    // Keep only ids of printable ASCII, because other characters would throw when the id is sent back in a header.
     if (/^[!-~]{1,128}$/.test(id)) stream.lastEventId = id;
     if (type === "electionWon") this.#noteElection(stream, parseElection(data));
     if (type === "leader") stream.replaying = false;

@@ -1,6 +1,7 @@
-// Back-off for writes that do not last. For example, an autoscaler resets the StatefulSet's replicas after each apply.
-// Its change triggers a pass, so without a back-off the two would undo each other as fast as the API server allows.
-// The back-off is per object, because a conflict about one Service must not delay the repair of a member.
+// Back-off for writes that somebody else keeps reverting. For example, an autoscaler resets the StatefulSet's replicas
+// after each apply. Its change triggers a pass, so without a back-off the two would undo each other as fast as the API
+// server allows. The back-off is per object, because a conflict about one Service must not delay the repair of a
+// member.
 import { backOffMs } from "../../base/time/back-off.ts";
 import { objectKey } from "../manifests/desired-objects.ts";
 import { fingerprint } from "../manifests/fingerprint.ts";

@@ -5,7 +5,10 @@ import type { ClusterState } from "./cluster-state.ts";
 import { act, type Step, type Verdict } from "./step.ts";
 import { withVolumeCure } from "./volume-advice.ts";
 
-/** Each new message is a write to the API server. So the condition gives an age only in these steps, in seconds. */
+/**
+ * The steps in which the condition BackedUp reports the archive's lag, in seconds. An exact value would cause a status
+ * write in every pass.
+ */
 const AGES = [
   [30, "30 seconds"],
   [120, "2 minutes"],
@@ -55,14 +58,20 @@ export function backedUp(clusterState: ClusterState): Verdict | null {
   return { status: "True", reason: "AsExpected", message };
 }
 
-/** Tells the members that `spec.backup` was removed. A write that waits shows that the last archiver has ended. */
+/**
+ * Tells the members that `spec.backup` was removed, once a write has stayed unarchived for 30 s. That shows that the
+ * last archiver has stopped.
+ */
 export function forgetArchive(clusterState: ClusterState): Step | null {
   const hasEnded = (archiveOf(clusterState)?.unarchivedMs ?? 0) > AGES[0][0] * 1_000;
   if (!hasEnded || !wasRemoved(clusterState) || clusterState.stable === null) return null;
   return act([{ type: "forgetArchive" }], "Telling the members that spec.backup was removed.");
 }
 
-/** The condition stays until the members know. Without it, they expect an archiver that somebody else runs. */
+/**
+ * Whether `spec.backup` was removed, but the members still expect its archiver. The condition BackedUp stays until they
+ * are told. If the status lacks that condition, the archiver is somebody else's.
+ */
 function wasRemoved(clusterState: ClusterState): boolean {
   const { spec, status } = clusterState.observed.cluster;
   const had = status?.conditions?.some(({ type }) => type === "BackedUp") === true;

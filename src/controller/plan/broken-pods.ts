@@ -2,7 +2,10 @@ import type { ObservedPod } from "./observed.ts";
 import { byOrdinal, type ClusterState } from "./cluster-state.ts";
 import { act, type Step } from "./step.ts";
 
-/** A pod gets this long before it is replaced for its disk, so that a lasting failure shows in the conditions. */
+/**
+ * The minimum age of a pod before it is replaced to remount its volume, so that a lasting failure shows in the
+ * conditions.
+ */
 const REMOUNT_MS = 300_000;
 
 /**

@@ -98,7 +98,10 @@ function quorateOf(clusterState: ClusterState): Verdict {
   };
 }
 
-/** The command for members that never return. While a majority has data, only Degraded can tell what they need. */
+/**
+ * Advice to recover or restore after a long outage. Empty while a majority of the members has data, because the
+ * condition Degraded then says what to do.
+ */
 function lastResort(clusterState: ClusterState): string {
   const { configuration, members, desired } = clusterState;
   const { cluster } = clusterState.observed;
@@ -135,7 +138,9 @@ function readyOf(clusterState: ClusterState, quorate: Verdict): Verdict {
   return holds(`All ${desired} members are ready voters.`);
 }
 
-/** When Helm 4 and Flux give up, they print the message of only one condition. So it repeats the gravest problem. */
+/**
+ * Appends the gravest problem to a condition's message, because Helm 4 and Flux print only one condition on failure.
+ */
 function withCause(verdict: Verdict, cause: Reason | undefined): Verdict {
   return cause === undefined ? verdict : { ...verdict, message: `${verdict.message} ${cause.message}` };
 }
@@ -156,7 +161,7 @@ export function readyVoters(clusterState: ClusterState): number {
   ).length;
 }
 
-/** The pod of a dead node looks ready until Kubernetes notices the loss. */
+/** Whether the pod is ready and its node is up. A pod on a dead node looks ready until Kubernetes notices the loss. */
 function isReady(clusterState: ClusterState, ordinal: number): boolean {
   return (
     clusterState.pods.get(ordinal)?.ready === true &&
@@ -164,7 +169,10 @@ function isReady(clusterState: ClusterState, ordinal: number): boolean {
   );
 }
 
-/** It says "No problems found" only if no other condition and no field of the spec gives cause for doubt. */
+/**
+ * The condition Degraded. It says "No problems found" only if no other condition and no field of the spec gives cause
+ * for doubt.
+ */
 function degradedOf(
   { observed }: ClusterState,
   { problems }: Findings,

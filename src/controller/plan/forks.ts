@@ -5,7 +5,7 @@ import { podName } from "../resource/names.ts";
 import { isForeign, type ClusterState } from "./cluster-state.ts";
 import type { Problem } from "./step.ts";
 
-/** The members that any alarm about a fork names. The others remember it, so it also covers a pod that is down. */
+/** The members named in any fork alarm. Their peers report the alarm, so it also covers a pod that is down. */
 function forkedNames(clusterState: ClusterState): readonly string[] {
   const own = [...clusterState.members.values()].filter((member) => !isForeign(clusterState, member));
   return [...new Set(own.flatMap(({ forks = [] }) => forks.map(({ name }) => name)))].sort();
@@ -28,7 +28,10 @@ export function forkedLog(clusterState: ClusterState): Problem | null {
   };
 }
 
-/** So many volumes went back in time that no quorum is left. In a fork, no side is the newest. */
+/**
+ * Reports that so many volumes were restored from old snapshots that no quorum is left. Skipped after a fork, where no
+ * volume can be called the newest.
+ */
 export function restoredVolumes(clusterState: ClusterState): Problem | null {
   const { configuration, members } = clusterState;
   if (configuration === null || forkedNames(clusterState).length > 0) return null;

@@ -40,7 +40,8 @@ function changeKey(
 function announceKey(clusterState: ClusterState, { current, madeMs }: ObservedSecret): readonly Action[] {
   const { pods, members } = clusterState;
   const { nowMs, credentials } = clusterState.observed;
-  // A member does not even report its status to a controller that has lost the old key.
+  // Include ready pods that do not respond: if the controller has lost the old key, their members refuse even a status
+  // request.
   const silent = [...pods.values()].filter(
     ({ ordinal, ready }) => ready && !members.has(ordinal) && nowMs - madeMs < POLL_OFTEN_MS,
   );

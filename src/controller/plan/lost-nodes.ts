@@ -31,7 +31,10 @@ export function abandonLostVolume(clusterState: ClusterState): Step | null {
   );
 }
 
-/** After the deletion of its claim, a voter is no longer stranded. It stays dead until its successor votes. */
+/**
+ * Whether an earlier replacement may be in progress. Once its claim is deleted, a voter no longer counts as stranded,
+ * but stays dead until its successor votes.
+ */
 function mayBeReplacing({ configuration, name, desired }: ClusterState, stranded: readonly Stranded[]): boolean {
   return (configuration?.members ?? []).some((member) => {
     const at = podOrdinalOf(name, member) ?? Infinity;

@@ -8,7 +8,10 @@ import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 /** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
 const SILENT_MS = 10_000;
 
-/** A member that its node keeps from working. "suspected": Kubernetes has not confirmed it to the controller. */
+/**
+ * A member that is down because of its node. "suspected": the member is silent, but Kubernetes has not confirmed a node
+ * failure to the controller.
+ */
 export interface Stranded {
   readonly ordinal: number;
   readonly node: string;
@@ -21,7 +24,10 @@ export function nodeOf({ pods, claims }: Pick<Observed, "pods" | "claims">, ordi
   return pods.find((pod) => pod.ordinal === ordinal)?.node ?? claim?.node ?? null;
 }
 
-/** Without a quorum, pods beyond the desired size count too. They hold up a stop, or a start with fewer members. */
+/**
+ * The members that are down because of their nodes. Without a quorum, pods beyond the desired size count too. They hold
+ * up a stop, or a start with fewer members.
+ */
 export function strandedMembers(clusterState: ClusterState): readonly Stranded[] {
   const { observed, desired, stable } = clusterState;
   const pods = byOrdinal(observed.pods).filter(({ ordinal }) => ordinal < desired || stable === null);
@@ -53,7 +59,7 @@ export function downMs(clusterState: ClusterState, ordinal: number): number {
   return configured.length === 0 ? 0 : Math.min(...configured.map((member) => silenceOf(observed, member)));
 }
 
-/** A new leader does not know how long a member has been silent, so the status remembers it. */
+/** How long a member has been silent. Uses `downSince` from the status, because a new leader does not know. */
 function silenceOf({ cluster, nowMs }: Observed, member: ConfiguredMember): number {
   const since = cluster.status?.members?.find(({ id }) => id === member.id)?.downSince ?? "";
   return isLive(member) ? 0 : Math.min(member.heardMs ?? Infinity, nowMs - (parseRfc3339(since) ?? nowMs));

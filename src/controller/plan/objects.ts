@@ -35,7 +35,10 @@ type ObjectState = "absent" | "terminating" | "taken" | "ours";
 const IMMUTABLE = ["serviceName", "podManagementPolicy", "selector", "volumeClaimTemplates"] as const;
 const WORKLOADS = ["StatefulSet", "Deployment", "Job"];
 
-/** Plans the changes that make the live objects match the desired ones. A `refused` spec reaches no workload. */
+/**
+ * Plans the changes that make the live objects match the desired ones. If the spec is `refused`, no StatefulSet,
+ * Deployment or Job is applied.
+ */
 export function planObjects(clusterState: ClusterState, refused: boolean): ObjectsPlan {
   const {
     observed: { cluster, assignsUsers, installation },
@@ -58,7 +61,7 @@ export function planObjects(clusterState: ClusterState, refused: boolean): Objec
     ...deleteUnwanted(clusterState, desired),
     ...(restore === null ? [] : applyClaim(clusterState, restore.claim)),
   ];
-  // `refusalsOf` reports the accounts.
+  // Leave out ServiceAccounts, whose name conflicts `refusalsOf` reports.
   const taken = keys.filter((each, index) => states[index] === "taken" && !each.startsWith("ServiceAccount/"));
   const key = `StatefulSet/${namesOf(name).statefulSet}`;
   const set = desired.find((object) => objectKey(object) === key);
@@ -119,7 +122,7 @@ function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
     return appliedFingerprintOf(live) === appliedFingerprintOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
   if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(desired, live);
-  // Drift does not show a field that is no longer desired.
+  // Compare the claims' recorded metadata too, because `drift` misses a label or annotation that the spec has dropped.
   if (live !== null && claimRecordOf(live) !== claimRecordOf(desired)) return recreate(desired, live);
   return [{ type: "apply", object: desired }];
 }

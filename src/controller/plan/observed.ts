@@ -203,7 +203,9 @@ export type ClaimContents = ReadonlyMap<string, { readonly uid: string; readonly
 /** The complete input of a plan. */
 export interface Observed {
   readonly cluster: PaxosCluster;
-  /** Without it, the cluster has no privileges, and trusts no other namespace. */
+  /**
+   * The controller's installation settings. If absent, the cluster gets no privileges and trusts no other namespace.
+   */
   readonly installation?: Installation | undefined;
   readonly nowMs: number;
   /** The live objects that the controller manages, by "Kind/name". */

@@ -61,7 +61,8 @@ export function problemsOf(clusterState: ClusterState): readonly Problem[] {
     ...refusalsOf(clusterState.observed),
     lostCluster(clusterState),
     ...foreignVolumes(clusterState),
-    // The CRD needs its reason VolumesCannotGrow for a rollback, so no failing pod may hide it.
+    // Keep this before failing pods, so that they cannot hide the reason VolumesCannotGrow. The CRD allows a rollback
+    // of the size only with that reason.
     rejectedObject(clusterState),
     ...nodeProblems(clusterState),
     ...failingMembers(clusterState),
@@ -234,7 +235,10 @@ function throttledMembers({ members }: ClusterState): Problem | null {
   };
 }
 
-/** The controller does not restart these members: a restart would not bring a disk back. */
+/**
+ * Reports members that are fenced or not live. The controller does not restart them, because a restart would not bring
+ * a disk back.
+ */
 function failingMembers({ members }: ClusterState): readonly Problem[] {
   return [...members.values()].flatMap(({ name, health, fence }) => {
     if (fence === null ? health.live : fence.kind === "forked") return [];

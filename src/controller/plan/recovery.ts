@@ -18,7 +18,10 @@ export function recovering(observed: Observed): Reason | null {
   };
 }
 
-/** `helm upgrade --force` drops the record. The members would then start on half-replaced volumes. */
+/**
+ * Keeps the members stopped if an unfinished recovery has lost its annotation, as after `helm upgrade --force`. They
+ * would otherwise start on half-replaced volumes.
+ */
 function lostRecord({ cluster }: Observed): Reason | null {
   const wasHeld = cluster.status?.conditions?.some(({ reason }) => reason === "Recovering") === true;
   if (!wasHeld || cluster.metadata.annotations?.[RECOVERY_ANNOTATION] === "cancelled") return null;

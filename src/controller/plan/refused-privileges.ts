@@ -21,7 +21,10 @@ function refusedPrivileges({ cluster, installation }: Observed): readonly string
   return [message];
 }
 
-/** Otherwise a cluster with the name "db" would run any image as somebody else's account "db-backup". */
+/**
+ * Refuses ServiceAccounts that the cluster does not own. Otherwise a cluster named "db" could run any image as somebody
+ * else's account "db-backup".
+ */
 function foreignAccounts({ cluster, objects }: Observed): readonly string[] {
   const foreign = [...objects].filter(
     ([, live]) => live.kind === "ServiceAccount" && belonging(cluster, live) === "other",

@@ -60,7 +60,7 @@ function willNeverVote({ members }: ObservedConfiguration, { id: memberId, role,
   return role === "removed" && members.every(({ id }) => id !== memberId);
 }
 
-/** A member whose identity file is damaged knows only its name. */
+/** Whether a process may be this voter. Falls back to the name if a corrupt identity file has lost the member id. */
 function mayBe({ id, name }: ObservedMember, voter: ConfiguredMember): boolean {
   return id === NO_MEMBER_ID ? name === voter.name : id === voter.id;
 }

@@ -1,4 +1,4 @@
-// Reports the cluster's beginning, and the effect of `spec.restoreFrom`.
+// Reports how the cluster was created, and the effect of `spec.restoreFrom`.
 import { pointFlags, SOURCE_ANNOTATION, sourceText } from "../manifests/restore-job.ts";
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { restoreCommand } from "./disaster-commands.ts";
@@ -35,7 +35,7 @@ export function restoredOf(clusterState: ClusterState): Verdict | null {
   const origin = originOf(clusterState);
   const done = restoredFrom(clusterState);
   const hasPoint = pointFlags(restoreFrom).length > 0;
-  // People remove the point or the path after a restore. That asks for no new one.
+  // Users remove the revision, time or path from `spec.restoreFrom` after a restore. That is no request for another.
   const isDone =
     hasPoint || restoreFrom.path !== undefined ? done === sourceText(cluster, restoreFrom) : done !== undefined;
   if (clusterId !== null && !isDone) {
@@ -61,7 +61,7 @@ export function restoredOf(clusterState: ClusterState): Verdict | null {
   };
 }
 
-/** Somebody asked for a restore, and must not take the running cluster for its result. */
+/** Reports that `spec.restoreFrom` was ignored, so that nobody mistakes the running cluster for the restored one. */
 export function skippedRestore(clusterState: ClusterState): Reason | null {
   const verdict = restoredOf(clusterState);
   return verdict?.reason === "RestoreSkipped" ? verdict : null;

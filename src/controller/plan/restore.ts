@@ -54,7 +54,7 @@ export function planRestore({ observed, clusterId }: ClusterState): RestorePlan 
   };
 }
 
-/** A job that an earlier PaxosCluster has left says nothing about the present volume. */
+/** This PaxosCluster's restore job. One left by an earlier PaxosCluster says nothing about the present volume. */
 function jobOf({ cluster, objects }: Observed): V1Job | undefined {
   const live = objects.get(`Job/${namesOf(cluster.metadata.name).restoreJob}`);
   return controllerOf(live)?.uid === cluster.metadata.uid ? live : undefined;
@@ -67,8 +67,9 @@ export function finishedRestore(observed: Observed): V1Job | undefined {
 }
 
 /**
- * The job is the record of the restore until the status names the cluster. It must not stay longer. Even its finished
- * pod holds a deleted claim, and the StatefulSet creates no pod while that claim exists.
+ * Whether to keep the finished restore job. It is the only record of the restore until the status has the cluster id.
+ * It must not stay longer, because even its finished pod holds a deleted claim, and the StatefulSet creates no pod
+ * while that claim exists.
  */
 export function needsFinishedJob(observed: Observed): boolean {
   const { cluster, claims } = observed;

@@ -47,7 +47,10 @@ export function remarksOn(observed: Observed): readonly string[] {
   ]);
 }
 
-/** Clients are often installed after their cluster. */
+/**
+ * Whether a missing object leaves the cluster healthy. One in an access rule does, because clients are often installed
+ * after their cluster.
+ */
 function isMinor({ field }: MissingObject): boolean {
   return field === null || field === "security.access";
 }

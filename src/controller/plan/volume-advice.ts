@@ -1,4 +1,5 @@
-// A provisioner may keep the directory of a deleted claim, or make one that only root can write. minikube does both.
+// Advice for two quirks of volume provisioners. They may keep the directory of a deleted claim, or make one that only
+// root can write. minikube does both.
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { BACKUPS_PATH } from "../manifests/backup-place.ts";
 import { selectorText } from "../manifests/labels.ts";

@@ -43,7 +43,7 @@ export function planOwners({ observed: { cluster, claims, kept = [] } }: Cluster
     .map(({ kind, name, uid }) => ({ type: "own", kind, name, uid, owned }));
 }
 
-/** Kubernetes copies the claim template only to new claims. */
+/** Updates the labels and annotations of existing claims, because Kubernetes copies the template only to new ones. */
 function labelClaims({ observed: { cluster, claims } }: ClusterState): readonly Action[] {
   const record = recordIn(claimMetadata(cluster));
   return claims
@@ -73,7 +73,7 @@ function isHeldBack({ observed: { cluster } }: ClusterState, { askedFor }: Obser
   return askedFor !== null && sameQuantity(askedFor.size, cluster.spec.storage.size);
 }
 
-/** Asking for the same size again soon would change nothing. */
+/** Whether to request the size now. A request that somebody reverted is repeated only after `ASK_AGAIN_MS`. */
 function mayAsk(clusterState: ClusterState, claim: ObservedClaim): boolean {
   const askedMs = claim.askedFor?.atMs ?? 0;
   return !isHeldBack(clusterState, claim) || clusterState.observed.nowMs - askedMs >= ASK_AGAIN_MS;

@@ -4,12 +4,18 @@ import type { Observed } from "./observed.ts";
 import { isStarting } from "./cluster-state.ts";
 import type { Problem } from "./step.ts";
 
-/** A first start may take any time. Later, a delay is a fault, because the cluster lacks a member that it had. */
+/**
+ * The problems that count as faults. Mere slowness is none during the first start, which may take any time. Later it
+ * is, because the cluster lacks a member that it had.
+ */
 export function faultsAmong(observed: Observed, problems: readonly Problem[]): readonly Problem[] {
   return problems.filter(({ onlySlow }) => !(onlySlow && isStarting(observed)));
 }
 
-/** Leaves out what another problem explains: a delay after a graver problem, and a start that lacks an object. */
+/**
+ * The Warning Events for these problems. Leaves out symptoms: slowness after a graver problem, and a failing first
+ * start while an object named in the spec is missing.
+ */
 export function warnings(observed: Observed, problems: readonly Problem[]): readonly Notice[] {
   const lacking = isStarting(observed) && problems.some(({ reason }) => reason === "SpecUnmet");
   return faultsAmong(observed, problems)
@@ -18,7 +24,7 @@ export function warnings(observed: Observed, problems: readonly Problem[]): read
     .map(({ reason, message }) => ({ type: "Warning", reason, message }));
 }
 
-/** The log warns of the faults that have no Event. Ready only repeats other conditions. */
+/** The log level for a changed condition: `warn` for faults that have no Event. Ready only repeats other conditions. */
 export function logLevelOf({ type, reason }: Condition): "warn" | "info" {
   const faults: readonly Condition["reason"][] = ["NoQuorum", "PoorlySpread", "BackupFailing", "Contested"];
   return type !== "Ready" && faults.includes(reason) ? "warn" : "info";

@@ -7,7 +7,7 @@ import { clientHost, namesOf } from "../resource/names.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { PodNodes } from "./pod-nodes.ts";
 
-/** The shortest lifetime that Kubernetes allows. */
+/** The lifetime of the ServiceAccount token: the shortest that Kubernetes allows. */
 const TOKEN_SECONDS = 600;
 const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
 

@@ -51,7 +51,8 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
         "SYNOD_ERR_BAD_REQUEST",
         `The cluster ${this.namespace}/${this.cluster} has no pods. See \`kubectl get synod -A\`.`,
       );
-    // A tunnel that is forbidden only closes. This request fails in any case, but says why.
+    // Check the permission to forward ports, because a forbidden tunnel just closes. This GET always fails, but its
+    // error shows whether it was forbidden.
     const place = { kind: "Pod", namespace: this.namespace, name: this.list()[0]?.name } as const;
     await this.client.get({ ...place, subresource: "portforward" }).catch((error: unknown) => {
       if (!isOutcome(error, "forbidden")) return;

@@ -38,7 +38,7 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
   const startMs = performance.now();
   return target.until(report, async (cluster) => {
     const wanted = taskJob(cluster, { ...job, name, labels, limits }, await client.assignsUsers());
-    // To block the owner's deletion, the person would need a permission that only the controller has.
+    // `blockOwnerDeletion` would need a permission that only the controller has, not the user of the CLI.
     for (const owner of wanted.metadata.ownerReferences ?? []) owner.blockOwnerDeletion = false;
     const { metadata, status } =
       (await client.get<V1Job>(target.at("Job", name))) ?? (await client.create<V1Job>(wanted));
@@ -65,7 +65,7 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
   });
 }
 
-/** A job waits in silence if a quota or a policy refuses its pod. A dry run gets that answer. */
+/** Why a quota or an admission policy refuses the job's pod, found by a dry run. The Job itself would wait silently. */
 async function refusalOf({ client, namespace }: Target, name: string, { metadata, spec }: V1PodTemplateSpec) {
   const pod = { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name, namespace }, spec };
   return client.apply(pod, { dryRun: true }).then(
@@ -74,7 +74,10 @@ async function refusalOf({ client, namespace }: Target, name: string, { metadata
   );
 }
 
-/** Nobody must hear the advice to give up a volume if Kubernetes blames a quota, an image, a node or memory. */
+/**
+ * The error for a failed job. Includes `advice`, which is to give up the volume, only if the volume may be the cause:
+ * never if Kubernetes blames a quota, an image, a node or memory.
+ */
 export function failureOf(what: string, pod: V1Pod, refusal?: string, advice = ""): SynodError {
   const { error = "", crash, obstacle = refusal } = outcomeOf(pod);
   const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error) ?? [];

@@ -77,7 +77,9 @@ export class Target {
     );
   }
 
-  /** A compare-and-set: of two people who confirm at once, one gets the error of `read`. */
+  /**
+   * Writes the recovery annotation with compare-and-set. If two users confirm at once, one gets the error of `read`.
+   */
   async record(recovery: Recovery | null): Promise<void> {
     await this.until(
       () => {},
@@ -109,7 +111,10 @@ export class Target {
   }
 }
 
-/** The controller stops the members for a recovery. It also checks the privileges that a job takes from the spec. */
+/**
+ * Throws if the controller is paused or blocked for this cluster. The controller stops the members for a recovery. It
+ * also checks the privileges that a job takes from the spec.
+ */
 export function requireController({ spec, status }: PaxosCluster): void {
   if (spec.paused === true) throw badRequest("This command needs the controller. Set spec.paused to false first.");
   if (status?.conditions?.some(({ reason }) => reason === "Blocked") === true)

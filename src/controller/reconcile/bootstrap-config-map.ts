@@ -45,7 +45,7 @@ export function readBootstrap({ metadata, data }: V1ConfigMap): ObservedBootstra
   return { uid: metadata?.uid ?? "", cluster, voters };
 }
 
-/** The cluster began when its ConfigMap was created, so every member gets the same origin. */
+/** The record to send to members. It uses the ConfigMap's creation time, so that every member gets the same origin. */
 export function bootstrapOf(record: V1ConfigMap): BootstrapBody {
   const { cluster, voters } = readBootstrap(record);
   return newBootstrapRecord({ cluster, voters, nowMs: new Date(record.metadata?.creationTimestamp ?? 0).getTime() });

@@ -153,12 +153,16 @@ export class Actor {
       case "transferLeadership":
         return void (await this.#contact().transferLeadership(action.to));
       case "resetMember":
-        // The plan has checked the quorum. A damaged member may no longer know whom to ask.
+        // `force` skips the member's own quorum check. The plan has made it, and a corrupt member may not know its
+        // peers.
         return void (await calls.changes(await this.#verifyPod(action)).reset(action.memberId, { force: true }));
     }
   }
 
-  /** The pass does not wait: a member behind a partition takes seconds to answer, and DNS remains as the slow way. */
+  /**
+   * Sends the addresses without waiting, because a partitioned member takes seconds to answer. If the call fails, the
+   * member still finds its peers through DNS.
+   */
   #sendPeerAddresses({ to, peers }: Of<"sendPeerAddresses">): void {
     const { calls, urlOf } = this.#options;
     const addresses = peers.map((peer) => ({ id: peer.id as MemberId, address: new URL(urlOf(peer)).host }));

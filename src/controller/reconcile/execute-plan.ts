@@ -51,7 +51,10 @@ async function writeStatus(
   for (const condition of status.conditions ?? []) if (!known.has(gistOf(condition))) options.onCondition(condition);
 }
 
-/** The reason of Degraded names only the first of its problems. */
+/**
+ * The parts of a condition whose change is logged. Degraded uses its message, because its reason names only the first
+ * problem.
+ */
 function gistOf({ type, status, reason, message }: Condition): string {
   return [type, status, type === "Degraded" ? message : reason].join();
 }

@@ -72,8 +72,8 @@ export class LeaderConfigMap {
   }
 
   /**
-   * A member on another cluster's volume reports that cluster's id. A cluster that was recovered from a volume has no
-   * bootstrap record.
+   * Whether `cluster` is this PaxosCluster's id; a member on a foreign volume reports another. Falls back to the
+   * status, because a cluster that was recovered from a volume has no bootstrap record.
    */
   async #isBootstrappedAs({ metadata: { namespace, name }, status }: PaxosCluster, cluster: string): Promise<boolean> {
     const record = await this.#client.get<V1ConfigMap>({

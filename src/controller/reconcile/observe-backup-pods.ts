@@ -51,7 +51,7 @@ export async function observeBackupPods(
 
 type FailureOf = (subject: Subject) => Promise<string | undefined>;
 
-/** The failure that keeps a pod pending. A slow image, volume or scheduler is none. */
+/** The failure that keeps a pod pending. A slow image, volume or scheduler does not count as a failure. */
 async function obstacleOf(pod: V1Pod, failureOf: FailureOf): Promise<string | undefined> {
   const { obstacle } = outcomeOf(pod);
   if (unscheduled(pod.status)?.reason === "SchedulingGated") return undefined;

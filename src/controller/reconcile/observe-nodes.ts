@@ -4,7 +4,7 @@ import { isOutcome } from "../kube/kube-error.ts";
 import type { Observed, ObservedNode } from "../plan/observed.ts";
 import { isCrowded } from "../plan/topology-spread.ts";
 
-/** All clusters share one list of the nodes, for this long per node. So a large list is read rarely. */
+/** The list of nodes is cached for this long per node in it, so a large list is read rarely. All clusters share it. */
 const LIST_PER_NODE_MS = 500;
 
 /** Reads the nodes for `Observed.nodes`. */

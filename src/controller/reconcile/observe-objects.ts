@@ -200,7 +200,10 @@ function explain(status: V1Pod["status"]): string | null {
   return container?.state?.waiting?.message ?? unscheduled(status)?.message ?? null;
 }
 
-/** More people may read a condition than a log. So only synod's own errors are quoted, which contain no secrets. */
+/**
+ * The last synod error in a pod's log. Other lines are never quoted, because they may contain secrets, and more people
+ * can read a condition than a log.
+ */
 export function lastError(log: string): string | undefined {
   const isError = (line: string): boolean => Object.hasOwn(ERRORS, line.split(":", 1)[0] ?? "");
   return log.split("\n").findLast(isError);

@@ -10,10 +10,10 @@ import { type Reference, referencesOf } from "../resource/references.ts";
 
 type Reader = Pick<KubeClient, "get">;
 
-/** No object can have another name. In a URL, a name such as ".." would even mean another path. */
+/** The valid names of Kubernetes objects. Others are not looked up: in a URL, ".." would mean another path. */
 const OBJECT_NAME = /^[a-z0-9][-a-z0-9.]{0,252}$/;
 const MAX_SHOWN_CHARS = 253;
-/** An object can have 1 MiB, and all clusters share the controller's memory. */
+/** The most referenced objects to read, because each can have 1 MiB and all clusters share the controller's memory. */
 const MAX_CHECKED = 32;
 const UNCHECKED = { field: null, message: `The controller checks only ${MAX_CHECKED} of the names in the spec.` };
 

@@ -30,7 +30,10 @@ export async function observeSharedConnect(
   return { data, outdated };
 }
 
-/** A ConfigMap that a client has created keeps its labels. Only the audience shows that the controller filled it. */
+/**
+ * Whether a ConfigMap holds somebody else's data. One that a client created lacks our label, so its `audience` entry is
+ * the only sign that the controller filled it.
+ */
 function isForeign({ metadata, data = {} }: FileObject): boolean {
   const isOurs =
     metadata?.labels?.[MANAGED_BY_LABEL] === MANAGER || data["audience"]?.startsWith("synod.dev/") === true;

@@ -39,11 +39,12 @@ export interface ReconcilerOptions {
   readonly clusterDomain?: string | null;
 }
 
-/** These facts outlast a pass. */
+/** What the reconciler remembers about a cluster between passes. */
 interface Memory {
   readonly uid: string;
   /**
-   * They make the loss of a Secret harmless: the new one lists the lost key as the previous one, which members accept.
+   * The last known cluster keys. If the Secret is lost, its replacement lists the lost key as the previous one, which
+   * the members still accept.
    */
   keys: ClusterKeys | null;
   /** The reasons of the notices of the last pass. */
@@ -115,7 +116,7 @@ export class Reconciler {
     memory.claims = new Map([...memory.claims, ...claimContents(observed)]);
     memory.recentWrites = recordWrites(observed, outcome.done);
     memory.rejection = outcome.rejection && { ...outcome.rejection, generation: cluster.metadata.generation };
-    // The failures of the previous generation would delay the report about this one by up to half a minute.
+    // Do not throw: the backoff from the previous generation's failures would delay this report by up to half a minute.
     if (isCorrection && outcome.rejection !== null) return NEW_REJECTION_MS;
     if (outcome.errors.length > 0) throw outcome.errors[0];
     return plan.againMs ?? Math.min(RESYNC.mostMs, Math.max(RESYNC.leastMs, this.#memories.size * RESYNC.perClusterMs));
@@ -163,7 +164,10 @@ export class Reconciler {
     return true;
   }
 
-  /** No pass sees the deletion if a PaxosCluster is created again at once. So a new uid also clears the memory. */
+  /**
+   * What is remembered about a cluster. A new uid resets it, because no pass sees the deletion of a PaxosCluster that
+   * is recreated at once.
+   */
   #memoryOf({ metadata }: PaxosCluster): Memory {
     const known = this.#memories.get(keyOf(metadata));
     if (known?.uid === metadata.uid) return known;
@@ -181,7 +185,10 @@ export class Reconciler {
     return memory;
   }
 
-  /** Reports each reason once, until it clears. A fault changes its message as it reaches one pod after another. */
+  /**
+   * Reports each reason once, until it clears. Messages are not compared, because a fault's message changes as it
+   * reaches one pod after another.
+   */
   #report(cluster: PaxosCluster, notices: readonly Notice[]): void {
     const memory = this.#memoryOf(cluster);
     const before = memory.reported;

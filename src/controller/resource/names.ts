@@ -103,7 +103,10 @@ export function namespaceIn(key: string): string {
   return key.split("/", 1)[0] ?? "";
 }
 
-/** Far more than any cluster has. Anybody in the namespace can name a pod or scale a StatefulSet, so work needs a bound. */
+/**
+ * Bounds the work for one cluster, because anybody in the namespace can name a pod or scale the StatefulSet. It is far
+ * more than any cluster has.
+ */
 export const MAX_PODS = 100;
 
 /**

@@ -10,8 +10,8 @@ const always = (): boolean => true;
 const isConfined = ({ type }: { readonly type: string }): boolean => ["RuntimeDefault", "Localhost"].includes(type);
 
 /**
- * The standard also allows `csi` and `ephemeral`. But some drivers mount whatever the volume's attributes name, and an
- * ephemeral claim can name any free PersistentVolume.
+ * The harmless volume types. The restricted Pod Security Standard also allows `csi` and `ephemeral`. But some drivers
+ * mount whatever the volume's attributes name, and an ephemeral claim can name any free PersistentVolume.
  */
 const VOLUME: Harmless<V1Volume> = {
   name: always,
@@ -88,7 +88,7 @@ function beyond<T extends object>(harmless: Harmless<T>, path: string, fields: T
     .map(([name]) => `${path}.${name}`);
 }
 
-/** Kubernetes still obeys the annotation that came before the field. */
+/** Whether annotations turn AppArmor off. Kubernetes still obeys the annotation that preceded `appArmorProfile`. */
 function liftsAppArmor(annotations: Readonly<Record<string, string>> = {}): boolean {
   return Object.entries(annotations).some(
     ([key, profile]) =>

@@ -2,7 +2,10 @@ import { anyObject, boolean, type Check, integer, listOf, object, text, textLike
 import { readId, readSeenArchive, type SeenArchive } from "../../engine/storage/directory/origin.ts";
 import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.ts";
 
-/** On a PaxosCluster: its unfinished `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
+/**
+ * On a PaxosCluster: its unfinished `Recovery`, as JSON. It is an annotation because Helm and Argo CD would undo a
+ * change of the spec.
+ */
 export const RECOVERY_ANNOTATION = "synod.dev/recovery";
 
 /**
@@ -18,11 +21,11 @@ export interface Recovery {
   readonly cluster: string;
   /** The ordinal of the volume that gets the state. */
   readonly first: number;
-  /** Without it, the state comes from that volume. */
+  /** The archive to restore. If absent, the state comes from the volume `first`. */
   readonly archive?: RestoreSpec;
   /** The cluster that ends. The new one may prune its timeline. */
   readonly replaces?: string;
-  /** The archive that the person has compared with that volume. */
+  /** The archive as it was when the preview compared it with the volume `first`. */
   readonly compared?: SeenArchive;
   /** What `spec.restoreFrom` asked for at the time. A restore settles that request. */
   readonly restoreFrom?: string;

@@ -51,7 +51,10 @@ const origin = object("How the cluster began.", {
   cluster: string("The id of the cluster that had this revision."),
 });
 
-/** The API server shows this at first. Without a controller, nobody else would say why nothing happens. */
+/**
+ * The CRD's default condition, shown until a controller writes the status. It explains why nothing happens if no
+ * controller runs.
+ */
 const NO_CONTROLLER = {
   type: "Ready",
   status: "Unknown",
@@ -87,7 +90,7 @@ export const status = object(
     origin,
     restoredFrom: string("The place and the point that spec.restoreFrom named at the last restore."),
     keyRotatedAt: string("The last value of spec.security.keyRotatedAt for which the key was rotated."),
-    // While the controller replaces a member, two members have the same name.
+    // Keyed by id, because two members have the same name while the controller replaces one.
     members: list("The members in the current Paxos configuration.", member, { key: "id" }),
     conditions: list(
       "Ready, Quorate, Reconciling or Stalled, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.",

@@ -15,7 +15,7 @@ export async function executeRecovery(target: Target, recovery: Recovery, progre
   const { first } = recovery;
   await progress("stopping the members", (report) => target.until(report, (now) => stop(target, now, recovery)));
   await progress("preparing the claims", (report) => target.until(report, (now) => renewClaims(target, now, recovery)));
-  // The state comes first. If that fails, all data directories are still as they were.
+  // Build the new state first. If that fails, all data directories are still unchanged.
   await progress(`writing the state to ${podName(target.name, first)}`, (report) =>
     replaceVolume(target, recovery, "build", first, report),
   );
@@ -23,18 +23,22 @@ export async function executeRecovery(target: Target, recovery: Recovery, progre
   await progress("setting the other directories aside", (report) =>
     allDone(others.map(({ ordinal }) => replaceVolume(target, recovery, "write", ordinal, report))),
   );
-  // Only now may the new state replace the last old directory. So wherever this ends, two clusters cannot start.
+  // Switch to the new state only after the other old directories are set aside. Wherever the command is interrupted,
+  // the old and the new cluster can then never both start.
   await progress("switching to the new state", (report) => replaceVolume(target, recovery, "write", first, report));
   await target.record({ ...recovery, written: true });
 }
 
-/** `Promise.all`, but no work goes on after the failure. */
+/** Like `Promise.all`, but waits for every promise to settle before it rejects. */
 export async function allDone<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work);
   return Promise.all(work);
 }
 
-/** The controller scales down, but it never force-deletes a pod. Only a person can know that a node is off. */
+/**
+ * Returns what the stop of the members still waits for, or null. Force-deletes the pods on `nodesOff`, which the
+ * controller never does, because only a person can know that a node is off.
+ */
 async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOff }: Recovery): Promise<string | null> {
   const { client, name } = target;
   if (status?.conditions?.some(({ reason }) => reason === "Recovering") !== true) return "waiting for the controller";
@@ -46,7 +50,7 @@ async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOf
     [memberLabels(name), backupLabels(name)].map((each) => target.list<V1Pod>("Pod", each)),
   );
   const pods = all.flat().filter(({ metadata }) => metadata?.labels?.[JOB_LABEL] !== cluster);
-  // Somebody else may have finished meanwhile, and these pods would then be the new members.
+  // Throws if another run has finished the recovery meanwhile, in which case these pods would be the new members.
   await target.read();
   for (const { metadata: { name: pod = "", uid = "" } = {}, spec } of pods) {
     if (nodesOff.includes(spec?.nodeName ?? "")) await client.delete(target.at("Pod", pod), { uid }, "Background", 0);

@@ -12,7 +12,7 @@ import type { Target } from "../target.ts";
 import type { Volume } from "./plan-recovery.ts";
 
 export async function inspectVolume(target: Target, id: string, { ordinal, member }: Volume, report: Report) {
-  // A volume can be mounted on only one node.
+  // Run the job on the member's node, because a volume can be mounted on only one node.
   const node = (await target.client.get<V1Pod>(target.at("Pod", member)))?.spec?.nodeName;
   const advice = `If the volume is lost, add --without ${member}.`;
   return runJob<VolumeReport>(target, { id, task: { step: "read", data: DATA_DIR }, ordinal, node, advice }, report);

@@ -70,7 +70,7 @@ export function repeated(
   if (recovery.written && followsSpec && restoreFrom && recovery.restoreFrom !== sourceText(cluster, restoreFrom))
     return null;
   const isStarting = bootstrap?.cluster !== recovery.cluster;
-  // A cluster that only elects a leader has had no second disaster.
+  // The new cluster counts as alive if a majority is intact, even if it is electing a leader right now.
   const own = answers.filter((answer) => answer.cluster === recovery.cluster && isSound(answer));
   const lives = own.some(
     ({ health, configuration }) => health.ready || own.length >= majorityOf(configuration.voters.length),
@@ -96,7 +96,10 @@ export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): s
   return spec.replicas === 0 || ready ? null : `${status.ready} ready. ${(degraded ?? reconciling)?.message ?? ""}`;
 }
 
-/** The status outlives a dead controller. So this is null only if each member says now that it serves. */
+/**
+ * Names the members that do not answer as ready; null if all do. The PaxosCluster's status is not enough, because it
+ * stays unchanged if the controller dies.
+ */
 export function unconfirmed(
   { cluster: { metadata, spec }, answers }: Inspection,
   { cluster }: Pick<Recovery, "cluster">,
@@ -142,7 +145,10 @@ export function sortVolumes({ cluster, pods, claims, nodes, answers }: Inspectio
   return { usable, lost, nodesOff };
 }
 
-/** A member that runs but does not answer counts as a working voter: a broken tunnel is no lost quorum. */
+/**
+ * Throws unless the quorum is certainly lost. A member that runs but does not answer counts as a working voter: a
+ * broken tunnel is no lost quorum.
+ */
 export function requireLostQuorum({ cluster, pods, answers }: Inspection, { nodesOff }: Volumes): void {
   const ready = answers.find(({ health }) => health.ready);
   if (ready !== undefined)
@@ -171,7 +177,8 @@ export function requireLostQuorum({ cluster, pods, answers }: Inspection, { node
 export function bestSurvivor(found: Inspection, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
   const present = named.filter((each) => each.cluster === presentCluster(found));
-  // An abandoned plan leaves a cluster with higher revisions. It may hold the best state, or an early point.
+  // Also consider volumes of another cluster with higher revisions, which an abandoned recovery leaves behind. They may
+  // hold the best state, or only an early restore point.
   const own = named.filter(
     (each) => present.includes(each) || present.every(({ revision }) => revision < each.revision),
   );
@@ -235,7 +242,10 @@ export function firstOrdinal({ usable }: Volumes, node: string | null): number {
   );
 }
 
-/** Rules in force stay. But the defaults of a recreated PaxosCluster must not open data that had stricter rules. */
+/**
+ * The archive's access rules, if the PaxosCluster should adopt them. Declared rules always stay. But the defaults of a
+ * recreated PaxosCluster must not expose data that had stricter rules.
+ */
 export function rulesToAdopt(cluster: PaxosCluster, archived: ArchiveReport["rules"]): Recovery["rules"] {
   if (archived === undefined || declaredAccess(cluster) !== undefined) return undefined;
   const rules = rulesOnKubernetes(archived);

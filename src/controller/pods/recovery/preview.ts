@@ -75,7 +75,10 @@ export async function preview(parts: Preview): Promise<Recovery> {
   };
 }
 
-/** The permissions of a namespace do not include this one, so an empty patch tries it before anything stops. */
+/**
+ * Checks with an empty patch that the user may patch PersistentVolumes, before anything is stopped. Permissions within
+ * a namespace do not include that.
+ */
 async function requirePermissionToKeep(target: Target, lostClaims: readonly string[]): Promise<void> {
   for (const { name, uid, bound, terminating, object } of await target.claims()) {
     if (!lostClaims.includes(uid) || !bound || terminating) continue;
@@ -123,7 +126,7 @@ async function compareArchive(
       checkArchive(target, id, archiveFor(cluster, { point }), report),
     );
     const newer = `The archive is newer than ${best.member}: it has ${describe(end)}. ${restoreCommand(cluster)} would lose less.`;
-    // The revisions of a successor lie above those of its ancestors.
+    // Revisions can be compared across clusters, because a restored cluster starts above those of its ancestors.
     const risks = [...(end.revision > best.revision ? [newer] : []), ...end.warnings];
     return { risks, ...(end.compared && { compared: end.compared }) };
   } catch (error) {
@@ -152,7 +155,7 @@ async function fromArchive({ target, found, request, id, say, progress }: Previe
     say(`- Some members still have data. ${recoverCommand(cluster)} may lose less.`);
   return {
     first,
-    // The archive may grow, but the person confirms this point.
+    // Pin the revision that the user confirms, because the archive may still grow.
     archive: archiveFor(cluster, { ...request, point: { revision: point.revision, cluster: point.cluster } }),
     ...(cluster.spec.restoreFrom && { restoreFrom: sourceText(cluster, cluster.spec.restoreFrom) }),
     ...(rules && { rules }),

@@ -50,7 +50,7 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   await progress("growing the cluster", (report) =>
     target.until(report, async (now) => growth(now, recovery) ?? unconfirmed(await inspectCluster(target), recovery)),
   );
-  // The status now has all that lasts. The next disaster must not find this plan.
+  // Remove the plan, so that a later recovery does not resume it. The status now holds everything that must last.
   await target.record(null);
   say((await target.read()).spec.replicas === 0 ? "Raise spec.replicas to start it." : "All members are ready.");
 }
@@ -62,7 +62,7 @@ async function begin(target: Target, found: Inspection, request: Request, person
   );
   if (recovery.nodesOff.some((node) => !request.nodesOff?.includes(node))) await person.confirmOff(recovery.nodesOff);
   await person.confirm(`Replace the state of ${target.name}?`);
-  // The question may have been open for hours.
+  // Survey the cluster again, because the confirmation prompt may have been open for hours.
   const now = await person.progress("asking the members again", () => inspectCluster(target));
   if (request.verb === "recover") requireLostQuorum(now, sortVolumes(now, request));
   if (!isUnchanged(found, now, request))

@@ -235,7 +235,7 @@ export class WalWriter {
     assert(!this.#failed, "nothing becomes durable after a failed sync");
     listener.onSync?.({ seconds, records, bytes: batch.bytes.length });
     if (records > 0) listener.onDurable(this.#durable);
-    // A batch of only disk probes needs no empty batch after it, because losing it is harmless.
+    // A batch of only disk probes needs no end marker after it, because losing it is harmless.
     this.#scheduleEndMarker(batch.records.some(({ type }) => type !== "probe"));
   }
 
