@@ -1,5 +1,5 @@
-// `node bench/scan.ts`: the CPU time of a scan in a state machine, and on ordinary data. The table in
-// docs/how-to/state-machines.md comes from it.
+// `node bench/scan.ts`: the CPU time of a scan in a state machine, and on ordinary data. The numbers in
+// docs/how-to/state-machines.md come from it.
 import { State } from "../src/replica/state/state.ts";
 
 const ITEMS = 100_000;

@@ -16,7 +16,7 @@ it("the page on stability lists the routes that OpenAPI marks as internal", () =
   expect(routesIn(section)).toEqual(INTERNAL);
 });
 
-it.each(["http-api.md", "http-routes.md", "client-reference.md", "errors.md"])("%s shows no internal route", (page) => {
+it.each(["http-api.md", "client-reference.md", "errors.md"])("%s shows no internal route", (page) => {
   expect(routesIn(read(page)).filter((path) => INTERNAL.includes(path))).toEqual([]);
 });
 

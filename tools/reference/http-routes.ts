@@ -1,4 +1,4 @@
-import { bullets, code, page } from "./markdown.ts";
+import { bullets, code, restOfPage } from "./markdown.ts";
 
 interface Schema {
   readonly $ref?: string;
@@ -35,9 +35,8 @@ interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-const INTRODUCTION = `[The HTTP API](./http-api.md) has the rules for all routes, and an example for each.
-[\`openapi.json\`](../openapi.json) has the exact schemas. A field with \`?\` is optional. Every route can fail with an
-[ErrorBody](#errorbody). This page leaves out the [internal routes](./stability.md#internal).`;
+const INTRODUCTION = `A field with \`?\` is optional. Every route can fail with an [ErrorBody](#errorbody).
+This list leaves out the [internal routes](./stability.md#internal).`;
 
 export function routesReference({ paths, components }: Document): Promise<string> {
   const routes = Object.entries(paths).flatMap(([path, methods]) =>
@@ -49,9 +48,9 @@ export function routesReference({ paths, components }: Document): Promise<string
     `### ${name}`,
     `Type: ${describe(schema)}`,
   ]);
-  return page("HTTP routes", "the routes in src/server/http", [
-    INTRODUCTION,
+  return restOfPage("docs/reference/http-api.md", "the routes in src/server/http", [
     "## Routes",
+    INTRODUCTION,
     ...routes,
     "## Types",
     ...types,

@@ -1,3 +1,6 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../programs.ts";
 import { formatted } from "./format.ts";
 
 export const code = (text: string): string => `\`${text}\``;
@@ -23,4 +26,11 @@ export function prose(text: string): string {
 export function page(title: string, source: string, parts: readonly string[]): Promise<string> {
   const note = `<!-- \`npm run generate reference\` writes this page from ${source}. -->`;
   return formatted("page.md", [`# ${title}`, note, ...parts].join("\n\n"));
+}
+
+/** For a page that begins with hand-written text: keeps that text, and replaces everything below it with `parts`. */
+export function restOfPage(path: string, source: string, parts: readonly string[]): Promise<string> {
+  const note = "<!-- `npm run generate reference` writes the rest of this page";
+  const [handWritten] = readFileSync(join(ROOT, path), "utf8").split(note);
+  return formatted(path, [handWritten, `${note} from ${source}. -->`, ...parts].join("\n\n"));
 }

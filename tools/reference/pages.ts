@@ -3,6 +3,7 @@ import { openApiDocument } from "../../src/server/http/openapi/document.ts";
 import { createApi, type ApiOptions } from "../../src/server/http/server.ts";
 import { cliReference } from "./cli.ts";
 import { clientReference } from "./client-reference.ts";
+import { errorsReference } from "./errors.ts";
 import { etcdOptionsReference } from "./etcd-options.ts";
 import { formatted } from "./format.ts";
 import { valuesReference } from "./helm-values.ts";
@@ -21,8 +22,9 @@ export const PAGES = {
   "docs/openapi.json": openApi,
   "docs/reference/client-reference.md": clientReference,
   "docs/reference/cli.md": cliReference,
+  "docs/reference/errors.md": errorsReference,
   "docs/reference/etcd-options.md": etcdOptionsReference,
   "docs/reference/helm-values.md": valuesReference,
-  "docs/reference/http-routes.md": async () => routesReference(JSON.parse(await openApi())),
+  "docs/reference/http-api.md": async () => routesReference(JSON.parse(await openApi())),
   "docs/reference/metrics.md": metricsReference,
 };

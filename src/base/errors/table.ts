@@ -24,7 +24,7 @@ const unknown: Row = (status, meaning) => ({ status, retryable: false, outcomeUn
 /** May have been executed, but sending it again is safe: it does not take effect twice. */
 const repeatable: Row = (status, meaning) => ({ status, retryable: true, outcomeUnknown: true, meaning });
 
-/** Every error code of synod. docs/reference/errors.md has the same rows; a test compares the two. */
+/** Every error code of synod. `npm run generate reference` copies the rows to docs/reference/errors.md. */
 export const ERRORS = {
   // Reading and writing keys
   SYNOD_ERR_NOT_FOUND: final(404, "The key does not exist."),

@@ -6,33 +6,12 @@ import { type ErrorCode, ERRORS } from "../../../src/base/errors/table.ts";
 import { ROOT } from "../../harness/paths.ts";
 
 const CODES = Object.keys(ERRORS) as ErrorCode[];
-const ENTRY = /^- `(SYNOD_ERR_[A-Z_]+)` \((\d{3})(, retryable)?(, outcome unknown)?\): (.+)$/;
-
-/** The entries of the lists in docs/reference/errors.md, each on one line. */
-function documentedErrors(): [code: string, kind: unknown][] {
-  const page = readFileSync(new URL("../../../docs/reference/errors.md", import.meta.url), "utf8").replaceAll(
-    /\n {2}/g,
-    " ",
-  );
-  const entries = page.split("\n").filter((line) => line.startsWith("- `SYNOD_ERR_"));
-  return entries.map((entry) => {
-    const [, code = entry, status, retryable, outcomeUnknown, meaning] = ENTRY.exec(entry) ?? [];
-    const flags = { retryable: retryable !== undefined, outcomeUnknown: outcomeUnknown !== undefined };
-    return [code, { status: Number(status), ...flags, meaning }];
-  });
-}
 
 function codesIn(pattern: string): string[] {
   const files = globSync(pattern, { cwd: ROOT, exclude: ["src/base/errors/table.ts"] });
   const codes = files.flatMap((file) => readFileSync(join(ROOT, file), "utf8").match(/SYNOD_ERR_[A-Z_]+/g) ?? []);
   return [...new Set(codes)].sort();
 }
-
-describe("docs/reference/errors.md", () => {
-  it("lists every error of the table, in its order", () => {
-    expect(documentedErrors()).toEqual(Object.entries(ERRORS));
-  });
-});
 
 describe("the error table", () => {
   it.each(["src/**/*.ts", "{docs,helm}/**/*.{md,yaml}"])("has exactly the codes that %s name", (pattern) => {

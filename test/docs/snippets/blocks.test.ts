@@ -14,7 +14,7 @@ const CHECKS: Readonly<Record<string, (code: string) => unknown>> = {
   ts: (code) => formatted("snippet.mts", code),
 };
 /** Output, diagrams (the site's test draws them), and code for etcd's clients. */
-const UNCHECKED = new Set(["text", "mermaid", "go", "python", "java", "hcl"]);
+const UNCHECKED = new Set(["text", "mermaid", "hcl"]);
 
 async function check(language: string, code: string): Promise<void> {
   if (UNCHECKED.has(language)) return;

@@ -6,7 +6,7 @@ const TESTED_ELSEWHERE =
   /\/(client|spread-work|http-api|testing|embedded|bank|state-machines|when-things-go-wrong)\.md$/;
 /** These pages are about members that the reader starts on other machines. */
 const OTHER_CLUSTERS =
-  /\/(run-members|membership|replace-etcd|etcd-migration|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
+  /\/(run-members|membership|replace-etcd|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
 /** A block that needs more than the local cluster. */
 const NEEDS_MORE =
   /kubectl|helm |docker |--kubernetes|s3:\/\/|https:\/\/|10\.0\.\d\.\d:(7400|2380)|…|from "(?!synod(-client)?"|node:timers)/;

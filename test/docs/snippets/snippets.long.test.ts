@@ -21,7 +21,7 @@ const LAST = ["docs/how-to/etcd.md", "docs/tutorials/first-cluster.md"];
 const PAGES = findSnippets().sort((a, b) => LAST.indexOf(a.page) - LAST.indexOf(b.page));
 
 it("finds the pages with snippets", () => {
-  const known = ["backups", "command-line", "coordination", "etcd", "watches"].map((name) => `docs/how-to/${name}.md`);
+  const known = ["backups", "command-line", "coordination", "etcd"].map((name) => `docs/how-to/${name}.md`);
   expect(PAGES.map(({ page }) => page)).toEqual(
     expect.arrayContaining(["README.md", "docs/tutorials/first-cluster.md", ...known]),
   );
