@@ -5,7 +5,7 @@ import { nameTaken } from "../backup/files/backup-directory.ts";
 import { locateBackup } from "../backup/archive/backup-location.ts";
 import { ARCHIVER_BYTES } from "../backup/archiver/check-in-child.ts";
 import { download } from "../client/admin/download.ts";
-import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/checked-backup.ts";
+import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/save-and-check.ts";
 import { collectUnderPressure } from "../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../server/process/process-memory.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";

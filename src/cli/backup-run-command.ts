@@ -5,12 +5,12 @@ import { Archiver, reportable } from "../backup/archiver/archiver.ts";
 import { checkInChild } from "../backup/archiver/check-in-child.ts";
 import { MAX_ARCHIVE_NAME_CHARS } from "../api/archiving.ts";
 import { systemClock } from "../base/system/system-clock.ts";
-import { Members } from "../backup/archiver/members.ts";
+import { ArchiverClient } from "../backup/archiver/archiver-client.ts";
 import { DEFAULT_BACKUP_RETENTION } from "../base/defaults.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import { LogOutput } from "../server/process/log-output.ts";
-import type { ScratchFlags } from "../backup/restore/checked-backup.ts";
+import type { ScratchFlags } from "../backup/restore/save-and-check.ts";
 import { openStore } from "../backup/archive/backup-location.ts";
 import { callKeys, clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
@@ -53,7 +53,10 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
   // Without an endpoint or a local cluster, no retry would help.
   clientEndpoints(endpoint);
   const store = await openStore(archive);
-  const members = new Members({ endpoints: () => clientEndpoints(endpoint), keys: () => callKeys(keyFlags, endpoint) });
+  const members = new ArchiverClient({
+    endpoints: () => clientEndpoints(endpoint),
+    keys: () => callKeys(keyFlags, endpoint),
+  });
   const output = new LogOutput();
   const say = (line: string): void => output.write(`${new Date().toISOString()} ${printable(line)}\n`);
   const stop = new AbortController();

@@ -37,7 +37,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "The first snapshot of a new cluster says that its last inherited slot chose the voters.",
     patches: [
       {
-        file: "backup/restore/sole-member.ts",
+        file: "backup/restore/single-member-cluster.ts",
         replace: "leaderChanges: 0,",
         by: "configurationSlot: slot, leaderChanges: 0,",
       },

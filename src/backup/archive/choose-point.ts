@@ -6,7 +6,7 @@ import type { ContiguousRange } from "./contiguous-range.ts";
 import { chooseTimeline, noRestorePoint } from "./choose-timeline.ts";
 import { orDamage } from "./damage.ts";
 import { idOf, isSegment, type ArchiveFile, timeOf } from "./archive-file.ts";
-import { loggedAt, readSegment } from "./segment.ts";
+import { loggedAt, readSegment } from "./log-segment.ts";
 
 /** A refusal must fit into a condition. `synod backup list` shows all problems. */
 const MAX_PROBLEMS = 2;

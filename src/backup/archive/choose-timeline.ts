@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/directory/origin.ts";
 import { type Catalog, type Timeline, intactFiles, unreadableIn } from "./catalog.ts";
 import { idOf, isBackup, timeOf } from "./archive-file.ts";
-import { loggedAt, readSegment } from "./segment.ts";
+import { loggedAt, readSegment } from "./log-segment.ts";
 
 /** A choice is one empty file for each timeline that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;

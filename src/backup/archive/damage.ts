@@ -2,7 +2,7 @@ import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
 import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
 import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
-import { readChecksummed } from "./segment.ts";
+import { readChecksummed } from "./log-segment.ts";
 
 /** An empty file with a file's name and this ending records its damage for all who list the archive. */
 export const DAMAGED = ".damaged";

@@ -10,7 +10,7 @@ import { type Catalog, timelineOf, intactFiles, relisting } from "./catalog.ts";
 import { rangeWith, type ChosenPoint } from "./choose-point.ts";
 import { orDamage } from "./damage.ts";
 import { byBeginning, idOf, isBackup, isSegment, type ArchiveFile, requireOwnName, timeOf } from "./archive-file.ts";
-import { commandsOf, prefetch } from "./segment.ts";
+import { commandsOf, prefetch } from "./log-segment.ts";
 
 const RECLAIM_STEPS = 1_024;
 /** How many full backups a restore tries, from the newest on. */

@@ -17,13 +17,13 @@ import {
 } from "../archive/catalog.ts";
 import { standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/damage.ts";
-import { mergeSegments } from "../archive/merge.ts";
+import { mergeSegments } from "../archive/merge-segments.ts";
 import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
-import { continues } from "./members.ts";
+import { continues } from "./archiver-client.ts";
 import { type TimelineWriter, openTimeline } from "./timeline-writer.ts";
-import { removeLeftovers } from "./scratch.ts";
+import { removeLeftovers } from "./scratch-directory.ts";
 
 /** One segment a second leaves four of the promised five seconds for an election and an upload. */
 const SEGMENT_MS = 1_000;

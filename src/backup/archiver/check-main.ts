@@ -1,7 +1,7 @@
 // The process of `checkInChild`. It ends with its parent, which alone decides what a signal to their group means.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { SILENT } from "../../base/text/progress.ts";
-import { checkBackup } from "../restore/checked-backup.ts";
+import { checkBackup } from "../restore/save-and-check.ts";
 import { ARCHIVER_BYTES, type Outcome } from "./check-in-child.ts";
 import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";

@@ -7,12 +7,12 @@ import type { Clock } from "../../base/time/clock.ts";
 import type { Timeline } from "../archive/catalog.ts";
 import { backupName, logBytesOf } from "../archive/archive-file.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { saveChecked } from "../restore/checked-backup.ts";
+import { saveChecked } from "../restore/save-and-check.ts";
 import type { CheckedBackup } from "../restore/verify-backup.ts";
 import type { checkInChild } from "./check-in-child.ts";
-import type { Members } from "./members.ts";
+import type { ArchiverClient } from "./archiver-client.ts";
 import type { TimelineWriter } from "./timeline-writer.ts";
-import { makeScratch, removeScratch } from "./scratch.ts";
+import { makeScratch, removeScratch } from "./scratch-directory.ts";
 
 /** A restore replays no more than this, unless the state itself is large. */
 const MAX_LOG = { bytes: 1024 * 1024 * 1024, backups: 2, ms: 24 * 3_600_000 };
@@ -28,7 +28,7 @@ export interface ArchiveOptions {
   readonly store: BackupStore;
   /** The members know the archive by this name. */
   readonly name: string;
-  readonly members: Pick<Members, "read" | "backup" | "report">;
+  readonly members: Pick<ArchiverClient, "read" | "backup" | "report">;
   readonly retentionMs: number;
   readonly scratch?: string | undefined;
   readonly check: typeof checkInChild;

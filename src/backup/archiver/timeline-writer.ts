@@ -4,9 +4,9 @@ import type { Position } from "../../store/position.ts";
 import { type Timeline, newestFiles } from "../archive/catalog.ts";
 import { rangeWith } from "../archive/choose-point.ts";
 import { isBackup, isSegment, type ArchiveFile } from "../archive/archive-file.ts";
-import { addSegment } from "../archive/segment.ts";
+import { addSegment } from "../archive/log-segment.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { continues, type Members } from "./members.ts";
+import { continues, type ArchiverClient } from "./archiver-client.ts";
 
 /** The archiver reads no further page while this much waits for the archive. */
 const FULL_BYTES = 16 * 1024 * 1024;
@@ -17,7 +17,7 @@ const ENTRY_BYTES = 64;
 
 interface Opening {
   readonly store: BackupStore;
-  readonly members: Pick<Members, "read">;
+  readonly members: Pick<ArchiverClient, "read">;
   /** The members know the archive by this name. */
   readonly name: string;
   readonly say: (line: string) => void;

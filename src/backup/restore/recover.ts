@@ -9,7 +9,13 @@ import type { SeenArchive } from "../../engine/storage/directory/origin.ts";
 import { type DirectoryContents, readDirectory, requireMemberData } from "../../engine/member/disk/read-directory.ts";
 import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
-import { openIdle, type SoleMember, writeSoleMember, type Making, type NewIds } from "./sole-member.ts";
+import {
+  openIdle,
+  type SoleMember,
+  writeSoleMember,
+  type NewClusterOptions,
+  type NewIds,
+} from "./single-member-cluster.ts";
 import { ownEntry, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { locked } from "./empty-directory.ts";
 
@@ -33,7 +39,7 @@ export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence
   readonly knownChosen: Slot;
 }
 
-export interface RecoverOptions extends Making {
+export interface RecoverOptions extends NewClusterOptions {
   /** Default: the store. */
   readonly machine?: ReplicatedState["machine"];
   /** The data directory of a stopped member. */

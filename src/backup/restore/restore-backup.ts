@@ -5,11 +5,17 @@ import { slot } from "../../paxos/ids.ts";
 import { join, RECOVERED_DIRECTORY, IDENTITY_FILE } from "../../engine/storage/directory/directory-layout.ts";
 import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/directory/directory-swap.ts";
 import { requireEmptyDirectory, locked } from "./empty-directory.ts";
-import { openIdle, writeSoleMember, type Making, type NewIds, type SoleMember } from "./sole-member.ts";
+import {
+  openIdle,
+  writeSoleMember,
+  type NewClusterOptions,
+  type NewIds,
+  type SoleMember,
+} from "./single-member-cluster.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { formatPeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 
-export interface RestoreOptions extends Making, Pick<SoleMember, "name" | "address"> {
+export interface RestoreOptions extends NewClusterOptions, Pick<SoleMember, "name" | "address"> {
   /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
   readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
   /** The data directory. It must not have any data. */

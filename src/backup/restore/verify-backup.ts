@@ -11,7 +11,7 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import type { PeerLinks } from "../../engine/member/peers/linked-peers.ts";
 import { restoreBackup } from "./restore-backup.ts";
-import { openIdle } from "./sole-member.ts";
+import { openIdle } from "./single-member-cluster.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "../../server/process/nonce-seed.ts";
 import { bootMember, DiskRelay } from "../../engine/member/boot.ts";

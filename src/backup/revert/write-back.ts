@@ -2,7 +2,7 @@ import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { printableJson, showBytes } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
-import { inBatches } from "../export/batches.ts";
+import { inBatches } from "../export/import-batches.ts";
 import { sideBySide } from "./difference.ts";
 import { type KeyState, readKeys } from "./key-file.ts";
 

@@ -5,7 +5,7 @@ import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import { finishExport } from "./export.ts";
 import { pairLine } from "../../backup/export/format.ts";
-import { keysInState } from "../../backup/revert/sources.ts";
+import { keysInState } from "../../backup/revert/read-past-keys.ts";
 import { writeOrFail } from "../output.ts";
 import { count } from "../../base/text/printable.ts";
 

@@ -1,5 +1,5 @@
 import type { FileHandle } from "node:fs/promises";
-import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/batches.ts";
+import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/import-batches.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { Preview } from "../../backup/revert/preview.ts";
 import { badRequest } from "../../base/input/checks.ts";

@@ -11,7 +11,7 @@ import { keysToReplace } from "../../backup/revert/difference.ts";
 import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
 import { RevertDirectory } from "../../backup/revert/revert-directory.ts";
-import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
+import { keysInCluster, savePast } from "../../backup/revert/read-past-keys.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";

@@ -13,7 +13,7 @@ import { createCountedServer } from "../../net/memory-accounting/http-server.ts"
 import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../net/memory-accounting/accounting.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
 import { encodeKeys } from "../../backup/revert/key-file.ts";
-import { keysInState } from "../../backup/revert/sources.ts";
+import { keysInState } from "../../backup/revert/read-past-keys.ts";
 import { readBackup } from "../../backup/archive/backup-location.ts";
 
 /** The idle timeout of the request for keys. The job answers from memory, so only a dead connection reaches it. */

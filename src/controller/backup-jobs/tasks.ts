@@ -14,7 +14,7 @@ import { STORE } from "../../store/store-state.ts";
 import { comparedIn, writeSuccessor } from "../../backup/restore/recover.ts";
 import { type Replacement, replaceDirectory } from "../../backup/restore/replace-directory.ts";
 import { restoreBackup } from "../../backup/restore/restore-backup.ts";
-import { risksOf } from "../../backup/restore/risks.ts";
+import { risksOf } from "../../backup/restore/recovery-risks.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
 import { type RestoreOptions, restoreMember } from "../../backup/restore/restore-member.ts";
 import { refuseStaleRestore } from "../../backup/restore/stale-restore.ts";

@@ -6,7 +6,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { RecoveryParts } from "../process/recover-once.ts";
 import { recoverDirectory, type RecoveryPlan } from "../../backup/restore/recover.ts";
-import { risksOf } from "../../backup/restore/risks.ts";
+import { risksOf } from "../../backup/restore/recovery-risks.ts";
 
 /** Recovers the directory as `synod recover` does, while its member starts. */
 export async function forceNewCluster({ fileSystem, directory, self, fetch, log }: RecoveryParts): Promise<void> {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
-import { openIdle } from "../../../src/backup/restore/sole-member.ts";
+import { openIdle } from "../../../src/backup/restore/single-member-cluster.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { STORE } from "../../../src/store/store-state.ts";

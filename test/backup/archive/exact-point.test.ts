@@ -2,7 +2,7 @@ import { renameSync, symlinkSync } from "node:fs";
 import { expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { readSegment } from "../../../src/backup/archive/segment.ts";
+import { readSegment } from "../../../src/backup/archive/log-segment.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { put } from "../../store/helpers.ts";
 import { addNextVersion, NEXT_VERSION } from "../../support/next-release/next-version.ts";

@@ -4,7 +4,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { backupName } from "../../../src/backup/archive/archive-file.ts";
 import { STORE } from "../../../src/store/store-state.ts";
-import { checkBackup } from "../../../src/backup/restore/checked-backup.ts";
+import { checkBackup } from "../../../src/backup/restore/save-and-check.ts";
 import { Program, Scratch } from "../../harness/program.ts";
 import { SYNOD, synod } from "../../harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";

@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { refuseIfServing } from "../../../src/backup/restore/old-cluster.ts";
+import { refuseIfServing } from "../../../src/backup/restore/refuse-if-serving.ts";
 import type { RecoveryPlan } from "../../../src/backup/restore/recover.ts";
-import { archiveRisks, risksOf } from "../../../src/backup/restore/risks.ts";
+import { archiveRisks, risksOf } from "../../../src/backup/restore/recovery-risks.ts";
 import { memberId, slot } from "../../../src/paxos/ids.ts";
 
 const cluster = "c".repeat(32);

@@ -17,7 +17,7 @@ import { type RestoreNote, saveNote } from "../../engine/storage/directory/resto
 import { locked } from "./empty-directory.ts";
 
 /** Every maker of a new cluster's directory needs these options. */
-export interface Making {
+export interface NewClusterOptions {
   readonly fileSystem: FileSystem;
   /** Milliseconds since 1970. Default: now. */
   readonly nowMs?: number | undefined;
@@ -31,7 +31,7 @@ export interface NewIds {
   readonly memberId: string;
 }
 
-export interface SoleMember extends Making {
+export interface SoleMember extends NewClusterOptions {
   /** The directory to write. Leftovers from an earlier attempt are deleted. */
   readonly directory: string;
   readonly name: string;

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { saveChecked } from "../../../src/backup/restore/checked-backup.ts";
+import { saveChecked } from "../../../src/backup/restore/save-and-check.ts";
 import { verifyBackup } from "../../../src/backup/restore/verify-backup.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";

@@ -27,7 +27,7 @@ export function continues({ outcome, cluster }: LogPage, own: string): boolean {
 }
 
 /** An archiver's calls to a cluster. It stays with a member for as long as that one serves the log. */
-export class Members {
+export class ArchiverClient {
   readonly #access: Access;
   #current = "";
 

@@ -4,7 +4,7 @@ import type { BackupStore } from "../files/backup-store.ts";
 import { type Timeline, intactFiles, removeFiles } from "./catalog.ts";
 import { markDamaged, orDamage } from "./damage.ts";
 import { byBeginning, isBackup, isSegment, logBytesOf, type ArchiveFile } from "./archive-file.ts";
-import { addSegment, prefetch } from "./segment.ts";
+import { addSegment, prefetch } from "./log-segment.ts";
 
 /** The log in one merged segment. It bounds the memory of a merge. */
 export const MERGED_BYTES = 2 * 1024 * 1024;
