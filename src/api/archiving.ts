@@ -31,7 +31,7 @@ export interface LogPage {
   readonly usersSlot: number;
   /** The end that was last reported for each archive. */
   readonly watermarks: readonly { readonly name: string; readonly timelineNumber: number; readonly slot: number }[];
-  /** Changes when the access rules do. */
+  /** A digest of the access rules, which changes when they do. */
   readonly rules: string;
   /** The chosen entries that have commands. */
   readonly entries: readonly LogEntry[];
@@ -52,7 +52,10 @@ export interface ArchiveReport {
 /** Both calls need a quorum, and reject with the same errors as a read or a write. */
 export interface Archiving {
   readLog(after: Position | null): Promise<LogPage>;
-  /** Null forgets all archives. `leaderMs` is the leader's clock at the last applied entry. */
+  /**
+   * Records an archiver's progress. Null makes the cluster forget all archives. `leaderMs` is the leader's clock at the
+   * last applied entry.
+   */
   report(report: ArchiveReport | null): Promise<{ readonly leaderMs: number }>;
 }
 
@@ -77,7 +80,7 @@ export function encodePage({ entries, ...head }: LogPage): Uint8Array {
   return writer.view();
 }
 
-/** The values are views into `bytes`. Throws if those are no page. */
+/** The values are views into `bytes`. Throws if `bytes` is malformed. */
 export function decodePage(bytes: Uint8Array): LogPage {
   const reader = new ByteReader(bytes);
   const head = JSON.parse(reader.text()) as Omit<LogPage, "entries">;

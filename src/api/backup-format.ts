@@ -19,7 +19,7 @@ export const MAX_HEAD_BYTES = 2 * 1024 * 1024;
 export interface BackupFacts {
   /** The id of the cluster. */
   readonly cluster: string;
-  /** It says which timelines of an archive this one succeeds. */
+  /** How the cluster was created, including which timelines of an archive it succeeds. */
   readonly origin: Origin;
   /** The last slot that the state has applied. */
   readonly slot: number;
@@ -54,7 +54,7 @@ export function* backupBytes(facts: BackupFacts, state: Iterable<Uint8Array>): G
   yield digest.digest();
 }
 
-/** Tells sets of access rules apart. The order of a rule's fields does not count. */
+/** A hash for comparing sets of access rules. It ignores the order of a rule's fields. */
 export function digestOfRules(rules: readonly unknown[] | undefined): string {
   return hash("sha256", JSON.stringify(rules?.map((rule) => Object.entries(rule as object).sort()) ?? null));
 }

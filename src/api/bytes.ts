@@ -42,7 +42,7 @@ export function keyOf(key: unknown, path = "key"): Uint8Array {
   return bytes;
 }
 
-/** Checks a key that `bytes` can read. */
+/** The check for a key: decodes it with the check `bytes`, then checks its length. */
 export function keyCheck(bytes: Check<Uint8Array>): Check<Uint8Array> {
   const description = `1 to ${MAX_KEY_BYTES} bytes.`;
   const schema = { ...bytes.schema, title: "Key", description, minLength: 1, properties: { base64: { minLength: 2 } } };

@@ -22,14 +22,17 @@ export interface LockGuard extends Guard {
   readonly key: Uint8Array;
 }
 
-/** An unset variable can produce the token 0, which would let the write through whenever nobody holds the lock. */
+/**
+ * Refuses the token 0, which an unset variable can produce. It would let the write through whenever nobody holds the
+ * lock.
+ */
 export const fencingToken = matching<number>(
   "the lock's fencing token, a positive integer",
   (token) => Number.isSafeInteger(token) && (token as number) >= 1,
   integerFrom(1).schema,
 );
 
-/** Checks a guard whose key `bytes` can read. */
+/** The check for a guard. The check `bytes` decodes its key. */
 export function guardCheck(bytes: Check<Uint8Array>): Check<LockGuard> {
   return object<LockGuard>({ key: keyCheck(bytes), token: fencingToken }, ["key", "token"]);
 }

@@ -100,7 +100,7 @@ export interface CheckedTransaction {
   readonly guard: LockGuard | null;
 }
 
-/** As deep as etcd's limits allow. A deeper request could exhaust the stack. */
+/** The deepest nesting of transactions, as deep as etcd's limits allow. More could exhaust the stack. */
 const MAX_DEPTH = 128;
 const TARGETS = ["exists", "value", "modRevision", "createRevision", "version", "lease"] as const;
 const RELATIONS = { not: "notEqual", greater: "greater", less: "less" } as const;
@@ -126,7 +126,8 @@ export function transactionCheck(notation: Notation): Check<CheckedTransaction> 
     };
     const transactionOf = (given: Partial<Branches>, path: string, depth: number): Transaction => {
       const { if: tests = [], then = [], else: otherwise = [] } = given;
-      // Checking 25,000 steps before counting them would hold up the event loop (rule 26, bounded work).
+      // Count the steps before checking them, because checking 25,000 would block the event loop (rule 26, bounded
+      // work).
       checkTotals((totals.steps += then.length + otherwise.length), (totals.conditions += tests.length));
       const branch = listOf((step, path) => operationOf(step, path, depth));
       return {
@@ -202,7 +203,7 @@ function comparisonCheck(title: string, operand: Check<Compare["operand"]>): Che
   });
 }
 
-/** False for bytes in either notation. */
+/** Whether a value is an object with named fields, as opposed to bytes: a string, a byte array or `{ base64 }`. */
 function hasFields(value: unknown): value is object {
   return isPlainObject(value) && !Object.hasOwn(value, "base64");
 }
@@ -259,7 +260,10 @@ function stepChecks({
   };
 }
 
-/** An unset variable makes an empty prefix. So a delete of every key must say so. */
+/**
+ * The check for the keys of a delete. Deleting every key needs `allKeys`, because an empty prefix may be an unset
+ * variable.
+ */
 export function deletedCheck(bytes: Check<Uint8Array>): Check<KeyRange> {
   const deleted = object<RangeFields & { allKeys?: true }>({
     ...rangeFields(bytes),

@@ -1,6 +1,6 @@
 // Users get these values unless they choose otherwise. etcd's own defaults are in etcd/defaults.ts.
 
-/** A member's port for clients, peers and metrics. An endpoint without a scheme and a port has it. */
+/** A member's port for clients, peers and metrics. Also assumed for an endpoint that has neither scheme nor port. */
 export const MEMBER_PORT = 7400;
 export const ETCD_PORT = 2379;
 export const ETCD_PEER_PORT = 2380;
@@ -20,20 +20,23 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = 400;
 
 /** The deadline of a client's whole call. Attempts have none, so a slow attempt is never repeated. */
 export const DEFAULT_CALL_TIMEOUT_MS = 10_000;
-/** The same for a command or a query of a replica. It outlasts several elections. */
+/** The deadline of a command or a query of a replica. It outlasts several elections. */
 export const DEFAULT_REPLICA_TIMEOUT_MS = 30_000;
 /** How many calls a client sends before it waits for a response. */
 export const DEFAULT_OUTSTANDING = 1024;
-/** For locks, elections and registrations. A renewal has half of it, which is two commits with syncs of 1 s. */
+/**
+ * The lease TTL of locks, elections and registrations. A renewal may take half of it: two commits with syncs of 1 s.
+ */
 export const DEFAULT_TTL_MS = 10_000;
 /** The keys in one page of a range. */
 export const DEFAULT_RANGE_LIMIT = 100;
 
 /**
- * A person needs time to notice a wrong write and to undo it. The Kubernetes API server needs at least five minutes.
+ * How long old revisions are kept before compaction. A person needs time to notice a wrong write and to undo it. The
+ * Kubernetes API server needs at least five minutes.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
-/** An archive keeps each point for this long. */
+/** How far back an archive can restore. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;

@@ -20,7 +20,8 @@ export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
 
 type Listener = (limit: LimitName) => void;
 
-// The code that enforces a limit needs no path to a log or to metrics. `LimitReports` finds the member that it works for.
+// Global, so that code that enforces a limit needs no logger or metrics. `LimitReports` works out which member reached
+// the limit.
 const listeners = new Set<Listener>();
 
 /** Returns the function that ends the subscription. */
@@ -34,7 +35,7 @@ export function limitReached(limit: LimitName): void {
   for (const listener of listeners) listener(limit);
 }
 
-/** The same within an expression. It returns `outcome`, such as the error for the client. */
+/** Calls `limitReached` and returns `outcome`, for use in an expression: `throw atLimit("keyBytes", error)`. */
 export function atLimit<const T>(limit: LimitName, outcome: T): T {
   limitReached(limit);
   return outcome;

@@ -101,7 +101,7 @@ const MEMBER = {
 
 /** The limits of a user's machine. The first three decide results, as those of the state do. */
 const MACHINE = {
-  // With its head, a result then fits in the MiB that a session keeps.
+  // Just under 1 MiB, so that a result and its header fit into the 1 MiB that a session keeps for one result.
   dataBytes: bytes(1_000 * KIB, "A command, its result, or the initial state", "The value is refused."),
   dataDepth: count(100, "Levels of nested data", "The value is refused."),
   arrayGap: count(100_000, "Holes in a new array, or from one assignment", "SYNOD_ERR_REJECTED"),

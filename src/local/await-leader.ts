@@ -4,9 +4,9 @@ import { fetchStatus } from "../engine/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Leader, LocalNode } from "./local-node.ts";
 
-/** A poll on this machine. It waits for no disk and no link. */
+/** The pause between two polls of the nodes' statuses. */
 const POLL_MS = 20;
-/** A node that is paused during a poll never answers. The next poll leaves it out. */
+/** The timeout of a status request, because a node that is paused during a poll never answers. */
 const STATUS_MS = 2_000;
 
 /**

@@ -3,8 +3,9 @@ import { MemberClient, type MemberClientOptions } from "../engine/calls/member-c
 import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 
 /**
- * Makes one cluster of the running members at `urls`. If one has a record already, the others get that one. So a second
- * call completes the same cluster, and a member with a new directory refuses it (rule 13, lost disk, new member).
+ * Makes one cluster of the running members at `urls`. If one has a bootstrap record already, the others get that one.
+ * So a second call completes the same cluster, and a member with a new directory refuses it (rule 13, lost disk, new
+ * member).
  */
 export async function bootstrapCluster(urls: readonly string[], options: MemberClientOptions): Promise<void> {
   const ask = async (url: string) => {

@@ -131,7 +131,7 @@ export class ChildNode {
   }
 
   #restartLater(what: ChildCommand, restarts: number): void {
-    // The log says why a start has failed, and the end of its process leads to the next one.
+    // Ignore a failed start: the node's log says why, and the exit of its process schedules the next attempt.
     const start = (): void => void this.start(what, restarts).catch(() => {});
     this.#restart = setTimeout(start, backOffMs(RESTART_BACK_OFF, restarts, Math.random()));
   }

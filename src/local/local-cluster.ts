@@ -56,7 +56,7 @@ export class LocalCluster extends NodeProcesses {
     super(options);
     this.#options = options;
     this.#directory = new DevDirectory(options.directory);
-    // Only the owner may read the token in the link.
+    // Keep cluster.json up to date. Only its owner may read it, because the manager's link contains a token.
     this.on("change", () =>
       bestEffort(() => writeJson(this.#directory.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
     );

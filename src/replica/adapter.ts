@@ -21,12 +21,15 @@ export const COMMAND = { start: 1, execute: 2, shrink: 3, openSession: 4 };
 
 export type UserResult = Refusal | { readonly type: "applied"; readonly outcome: Uint8Array };
 
-/** The largest rejection fits in these. */
+/** The size that every rejection counts with in a session, in parts of 64 bytes. The largest rejection fits. */
 const REJECTION_PARTS = 32;
-/** Members compare their states this long after a change, and as long again for each MB. So the cost stays small. */
+/** Members compare state hashes this long after a change, times the state's size in MB, so that hashing stays cheap. */
 const COMPARE_MS = 1_000;
 
-/** The words of an error differ between releases, also of Node. So they affect neither checksum nor sessions. */
+/**
+ * Error messages differ between releases, including those of Node.js. So the text of a rejection affects neither the
+ * checksum nor the size of a session.
+ */
 const RESULTS: ResultRules<UserResult> = {
   refusal: (code, limit) => ({ type: "refused", code, ...(limit && { limit }) }),
   write: (writer, result) =>
@@ -47,15 +50,16 @@ const RESULTS: ResultRules<UserResult> = {
   dataBytes: (result) => (result.type === "applied" && result.outcome.length > 4_096 ? result.outcome.length : 0),
 };
 
-/** Puts the user's module on the engine's seam. */
+/** Adapts the user's machine to the engine's `StateMachine` interface. */
 export function adapt(machine: Machine, observer: MachineObserver = {}): StateMachine<UserState, UserResult> {
   const adapted: StateMachine<UserState, UserResult> = {
-    // The prefix keeps it apart from the store, whatever its name is.
+    // The prefix keeps a user's machine apart from the key-value store, even if it is named "store".
     name: `user:${machine.name ?? "machine"}`,
     versions: { first: 1, newest: machine.version ?? 1 },
     runsUserCode: true,
     create: () => new UserState(adapted, machine, observer),
-    // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
+    // The engine never retries. `Calls` makes all retries, so that it knows whether a command whose session has expired
+    // may have run before.
     commands: {
       grows: (command) => command[0] === COMMAND.execute,
       isSafeToRetry: () => false,
@@ -116,7 +120,8 @@ export class UserState extends ReplicatedState<UserResult> {
     const reader = new ByteReader(command);
     const code = reader.u8();
     if (code === COMMAND.start) return this.#start(reader.u32(), decode(reader));
-    // A full cluster refuses the engine's own command. Then nobody could send one that shrinks the state.
+    // Sessions are opened through a code of our own, because a full cluster refuses the engine's `openSession`. Without
+    // a session, nobody could send the command that shrinks the state.
     if (code === COMMAND.openSession)
       return this.executeEngineCommand(encodeEngineCommand({ type: "openSession" }), ANYBODY);
     if (code !== COMMAND.execute && code !== COMMAND.shrink) throw new DecodeError(`unknown command code ${code}`);

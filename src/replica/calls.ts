@@ -31,9 +31,12 @@ export interface OwnMember {
   readonly member: { readonly state: UserState } | null;
 }
 
-/** So many commands are under way at once. Even if all are rejected, their session has room for that. */
+/** The most commands in flight. The session has room for their results even if all of them are rejections. */
 const WINDOW = 256;
-/** Queries pause after so long, or a burst would keep the member from its peers (rule 26, bounded work). */
+/**
+ * Queries yield to the event loop after this long, or a burst would keep the member from answering its peers (rule 26,
+ * bounded work).
+ */
 const QUERY_BUDGET_MS = 5;
 
 /** Exactly-once commands and queries on one member. It knows no sockets, so `simulate` runs it too. */
@@ -141,7 +144,8 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
         return session === this.#session ? send(call, session) : call.fail(new SynodError("SYNOD_ERR_SESSION_EXPIRED"));
       call.onEnd = () => this.#waiting.delete(call) || release();
       this.#waiting.set(call, (current) => {
-        // A shared signal ends the older calls first, which makes room for this one.
+        // Check the signal again: one that several calls share aborts the older ones first, which makes room for this
+        // call before its own listener has run.
         if (options.signal?.aborted) return call.fail(options.signal.reason);
         session = current;
         sequence = session.take().sequence;
@@ -159,7 +163,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   #sendWaiting(): void {
     const session = this.#session;
     if (session === null) return this.#openSession();
-    // A member can refuse at once, which leads back here.
+    // Guard against reentry: the member can refuse a command synchronously, which calls this method again.
     if (this.#isSending) return;
     this.#isSending = true;
     for (const [call, send] of this.#waiting) {

@@ -205,7 +205,10 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     else process.emitWarning(error);
   }
 
-  /** All members hear of the same change. A listener that throws must not end all their processes. */
+  /**
+   * Calls the listeners and turns their errors into warnings. All members see the same change, so a listener that
+   * throws would otherwise end all their processes.
+   */
   #emit(name: keyof ReplicaEvents, event?: unknown): void {
     const report = (cause: unknown): void => {
       if (this.#closing.signal.aborted && cause instanceof SynodError && cause.code === "SYNOD_ERR_CLOSED") return;

@@ -8,7 +8,7 @@ import type { Cancel, Clock } from "../base/time/clock.ts";
 import type { WaitOptions } from "./options.ts";
 
 const BACK_OFF = { firstMs: 4, mostMs: 250 };
-/** These last until somebody acts. */
+/** Retryable errors that are not retried here, because they last until an operator acts. */
 const LASTING = new Set(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_LEFT"]);
 
 /** One call, from its first attempt to its end. Its methods do nothing after that. */
@@ -91,7 +91,7 @@ export class Retrier {
     this.#refusal ??= error;
   }
 
-  /** Ends the newest call first, so that none takes the place of an older one. */
+  /** Fails all open calls, newest first. Failing an older one first would make room for a waiting one to be sent. */
   close(error: SynodError): void {
     this.refuse(error);
     for (const call of [...this.#open].reverse()) call.fail(error);

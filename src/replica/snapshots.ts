@@ -18,7 +18,7 @@ export interface MachineObserver {
 const RECORD_KIND = 2;
 /** The second byte of a record. `whole` says that the state itself follows, in place of any parts before it. */
 const RECORD = { fragment: 0, lastFragment: 1, whole: 2 };
-/** One string can exceed the size of a record. */
+/** Encoded data is split into fragments of this size, because one string can exceed the size of a snapshot record. */
 const FRAGMENT_BYTES = 256 * 1024;
 
 /** The user's state, and its way into and out of a snapshot. */
@@ -66,7 +66,7 @@ export class UserTable implements StateTable {
         return;
       }
     } catch (cause) {
-      // Without snapshots, the log would fill the disk.
+      // Fall back to the built-in format, because without snapshots the WAL would fill the disk.
       this.#observer.warning?.(failureOf("snapshots.save", cause, "This snapshot has the built-in format instead."));
     }
     writer.u32(2).u8(RECORD_KIND).u8(RECORD.whole);

@@ -6,7 +6,7 @@
  */
 export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
 
-/** Directories and peers know the store by this name. */
+/** The key-value store's name and versions as a state machine. Data directories and peer handshakes carry the name. */
 export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
 
 /**

@@ -12,7 +12,10 @@ interface ReceivedError extends Pick<ErrorBody, "retryable" | "outcomeUnknown"> 
   readonly details?: SynodError["details"];
 }
 
-/** The code of a later release becomes a known one with the same rule for retries. */
+/**
+ * Rebuilds an error that was received. An unknown code, from a later release, becomes a known one with the same rule
+ * for retries.
+ */
 export function fromErrorBody({ code, message, retryable, outcomeUnknown, details }: ReceivedError): SynodError {
   if (Object.hasOwn(ERRORS, code)) return new SynodError(code as ErrorCode, message, details);
   const nearest = outcomeUnknown ? "SYNOD_ERR_OUTCOME_UNKNOWN" : retryable ? "SYNOD_ERR_BUSY" : "SYNOD_ERR_BAD_REQUEST";

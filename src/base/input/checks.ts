@@ -72,7 +72,7 @@ export const boolean = matching<boolean>("true or false", (value) => typeof valu
 
 const anyFunction = matching<never>("a function", (value) => typeof value === "function");
 
-/** No check can see what a function takes and returns, so the result fits any type of function. */
+/** Accepts any function but a generator. Its signature cannot be checked at run time, so the result type fits any. */
 export const aFunction: Check<never> = (value, path) => {
   if (Object.prototype.toString.call(value).endsWith("GeneratorFunction]"))
     throw wrong(path, "must not be a generator function, because its body would never run");

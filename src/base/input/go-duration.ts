@@ -1,4 +1,4 @@
-/** Go's units of time. They are no timers. */
+/** The units of Go's durations, in milliseconds. */
 const UNIT_MS = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 const DURATION_PART = /(\d+\.?\d*|\.\d+)(ns|[uµμ]s|ms|s|m|h)/gy;
 

@@ -1,4 +1,7 @@
-/** Names that people bring from other stores and from our own answers. Their spelling points to the wrong field. */
+/**
+ * Names that users bring from other stores or from our responses, and the field that they usually mean. The closest
+ * spelling would suggest the wrong field.
+ */
 const USUALLY_MEANS: ReadonlyMap<string, string> = new Map([
   ["when", "if"],
   ["compare", "if"],

@@ -1,7 +1,9 @@
 import type { Cancel } from "../time/clock.ts";
 import { systemClock } from "./system-clock.ts";
 
-/** A poll of local files. It only delays a new key, certificate or rule. */
+/**
+ * How often the files are read again, and so the longest delay before a new key, certificate or access rule applies.
+ */
 const POLL_MS = 1_000;
 
 /**

@@ -7,7 +7,9 @@ import type { Clock, EventLoop } from "../time/clock.ts";
  * replace the globals, and by default leave `node:timers` alone.
  */
 const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
-/** No module exports `Date`, but the clone of a fake date has the real class. */
+/**
+ * The real `Date.now`, even under fake timers. No module exports `Date`, but a fake date's clone has the real class.
+ */
 const { now: realNow } = structuredClone(new Date()).constructor as DateConstructor;
 
 /** The longest delay of a Node.js timer, almost 25 days. A longer one would fire at once. */

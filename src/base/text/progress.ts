@@ -4,7 +4,7 @@ export type Report = (state: string | null) => void;
 /** Runs one step of long work. The command line passes a function that shows the title and the reports. */
 export type Progress = <T>(title: string, work: (report: Report) => T | Promise<T>) => Promise<T>;
 
-/** Long work tells its user through this what happens. */
+/** How a long operation, such as a restore, shows its progress, messages and warnings to the user. */
 export interface Narrator {
   readonly progress: Progress;
   readonly say: (line: string) => void;

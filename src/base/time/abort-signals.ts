@@ -1,7 +1,10 @@
 import type { Cancel } from "./clock.ts";
 
 const listeners = new WeakMap<AbortSignal, Set<() => void>>();
-/** The signal of an `EitherSignal` carries its listeners. A lock has several such signals, and events are slow. */
+/**
+ * The key under which an `EitherSignal` keeps its listeners, to call them directly. Dispatching events is slow, and
+ * each lock has several such signals.
+ */
 const DIRECT = Symbol("listeners");
 type Signal = AbortSignal & { [DIRECT]?: Set<() => void> };
 

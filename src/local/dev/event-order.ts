@@ -38,8 +38,9 @@ export class EventOrder {
 }
 
 /**
- * A member sends its messages first, and timestamps its events afterwards. So a follower's timestamp can be older than
- * that of the win. Such a cause moves before its effect, and takes the effect's time.
+ * Sorts events by time, but never an effect before its cause. A member timestamps its events after sending its
+ * messages, so a follower's `leaderChanged` can predate the leader's `electionWon`. The cause then moves before its
+ * effect, and takes the effect's time.
  */
 function causesFirst(events: readonly ServiceEvent[]): ServiceEvent[] {
   const waiting = new Set(events.toSorted((a, b) => a.timeMs - b.timeMs));
@@ -62,7 +63,7 @@ const CAUSES: Readonly<Record<string, string>> = {
 
 function isCause(cause: ServiceEvent, effect: ServiceEvent): boolean {
   if (cause.memberName === effect.memberName) return cause.id < effect.id;
-  // Two members can win at almost the same time. Readers take the last one for the leader.
+  // Order two nearly simultaneous wins by ballot, because readers take the last winner for the leader.
   if (cause.type === "electionWon" && effect.type === "electionWon") return byBallot(cause, effect) < 0;
   if (cause.type !== CAUSES[effect.type] || effect["leader"] === null) return false;
   const sender = promisedBy(effect) ?? cause.memberName;

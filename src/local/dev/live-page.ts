@@ -20,7 +20,7 @@ const MAX_STREAMS = 32;
 /** The page writes this key ten times a second, to show when writes stop. */
 const KEY = "synod-page/heartbeat";
 const WRITE_TIMEOUT_MS = 5_000;
-/** A check should outlast another election. */
+/** The timeout for reading a write back. It should outlast another election. */
 const CHECK_TIMEOUT_MS = 30_000;
 const WRITE_EVERY_MS = 100;
 
@@ -67,7 +67,8 @@ export class LivePage {
       reply.raw.on("close", () => this.#leave(send));
       this.#join(send);
     });
-    // A write that was forwarded to a paused leader can wait for its full timeout, long after a new leader is ready.
+    // Hedge the write, because one that was forwarded to a paused leader can wait for its full timeout, long after a
+    // new leader is ready.
     app.post("/live/writes", () => hedge(() => this.#write(), WRITE_EVERY_MS));
     app.post("/live/checks", async ({ body }) => {
       if (!Array.isArray(body) || body.length > MAX_RECEIPTS || !body.every(isReceipt))
@@ -91,7 +92,7 @@ export class LivePage {
   #connect(): SynodClient {
     if (this.#client === null) {
       this.#client = new SynodClient({ endpoints: this.#cluster.list().map(({ url }) => url) });
-      // The page itself shows an outage.
+      // Silence the client's warnings, because the page itself shows an outage.
       this.#client.on("warning", () => {});
     }
     return this.#client;

@@ -7,7 +7,7 @@ import type { LocalCluster } from "../local-cluster.ts";
 import type { LocalNode } from "../local-node.ts";
 import { ACTIONS_BY_STATE, isNodeAction, NODE_ACTIONS } from "./manager-client.ts";
 
-/** Several elections on this machine. */
+/** How long `GET /leader` waits: enough for several elections on this machine. */
 const LEADER_MS = 10_000;
 
 /**
@@ -33,7 +33,10 @@ export async function serveManager(cluster: LocalCluster): Promise<() => Promise
   return () => server.close();
 }
 
-/** It names a node, because the user's shell may be in another directory, or have the endpoint of another cluster. */
+/**
+ * The start of the CLI commands that the console shows. It names a node's endpoint, because the user's shell may be in
+ * another directory, or have the endpoint of another cluster.
+ */
 function commandFor(cluster: LocalCluster): string {
   const [node] = [...cluster.reachable(), ...cluster.list()];
   const credentials = cluster.credentials === undefined ? "" : `SYNOD_CREDENTIALS=${shellLine([cluster.credentials])} `;

@@ -11,7 +11,7 @@ export interface ClusterOptions {
   readonly members?: number;
 }
 
-/** A test that has failed may leave a function that never returns. That must not hang its cleanup. */
+/** How long `close` waits for functions under locks. A failed test may leave one that never returns. */
 const DRAIN_MS = 2_000;
 
 const checkOptions = object<ClusterOptions>({ members: optional(integerFrom(1, MAX_MEMBERS)) });
@@ -34,7 +34,7 @@ export class Cluster implements AsyncDisposable {
     const names = Array.from({ length: members }, (_, index) => `n${index + 1}`);
     const supervisor = new Supervisor(supervisorMain);
     try {
-      // Jest's strict comparisons refuse a list that was made outside its sandbox.
+      // Copy the list, because Jest's strict comparisons refuse one that was made outside its sandbox.
       return new Cluster(supervisor, names, [...(await supervisor.call("start", ...names))]);
     } catch (error) {
       await supervisor.close();

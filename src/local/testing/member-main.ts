@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { runNodeProcess } from "../../server/process/run.ts";
 import { startStore } from "../../server/process/start-store.ts";
 
-/** A member fills each segment of its WAL in advance, and a test writes little. */
+/** Small WAL segments, because a member preallocates each one and a test writes little. */
 const SEGMENT_BYTES = 1024 * 1024;
 
 const text = { type: "string", default: "" } as const;

@@ -11,7 +11,7 @@ import type { Actions } from "./messages.ts";
 import { Network } from "./network.ts";
 
 const MEMBER_MAIN = join(import.meta.dirname, `member-main${extname(import.meta.filename)}`);
-/** A start or an election that takes this long hangs, even on a busy machine. */
+/** The timeout for a start or an election. Even on a busy machine, only a hang takes this long. */
 const HANGS_MS = 60_000;
 
 /** The processes of a test cluster, their directory, and the network between them. */

@@ -41,7 +41,7 @@ export class Supervisor {
     this.#child.ref();
     const { result, error } = await new Promise<Reply>((resolve) => {
       this.#calls.set(id, resolve);
-      // A send fails only if the process ends, and that answers the call.
+      // Ignore a failed send. It happens only if the supervisor exits, and the exit handler then fails the call.
       this.#child.send({ id, action, names } satisfies Request, () => {});
     });
     this.#calls.delete(id);

@@ -10,7 +10,7 @@ export type Report =
 
 const MIB = 1024 * 1024;
 
-/** The worker thread of a member. However it ends, the application only gets a report. */
+/** The worker thread of a member. If it crashes, the application gets an error and keeps running. */
 export class MemberThread {
   readonly #worker: Worker;
   readonly #listening = Promise.withResolvers<string>();

@@ -77,7 +77,7 @@ export class Clients implements Workload {
     this.#pausedUntilMs = this.#world.nowMs + ms;
   }
 
-  /** A routine's next call never returns, so even an endless routine ends. */
+  /** Stops the clients. Each routine's next call never returns, so even an endless routine stops. */
   stop(): void {
     this.#stopped = true;
   }
@@ -122,7 +122,8 @@ export class Clients implements Workload {
 
   async #run(name: string): Promise<void> {
     let [open, ended] = [0, false];
-    // The next event comes after all continuations. A routine that then has no open call waits for the real world.
+    // Detects a routine that awaits a real timer or I/O: it has no open call at the next simulated event, which runs
+    // after all promise continuations.
     const watch = (): void =>
       this.#world.after(0, () => {
         if (ended || open > 0) return;

@@ -92,7 +92,8 @@ export class Evaluation {
     if (difference === null) return;
     const { name, state } = this.input;
     const [path, first, second] = difference;
-    // The clock may only serve a log line. It is to blame if its first reading brings back the first effect.
+    // A call of the clock may be harmless, for example for a log line. Blame it only if replaying its first reading
+    // reproduces the first effect.
     const used = [...this.effect.used];
     const cause =
       used.length > 0 && name === "apply" && this.#differenceTo(this.on(state)) === null
@@ -105,14 +106,15 @@ export class Evaluation {
   #differenceTo(again: Effect): Difference | null {
     const { effect } = this;
     if (effect.threw !== again.threw) return ["the outcome", outcomeOf(effect), outcomeOf(again)];
-    // As in production, the words of an error may differ.
+    // Thrown errors are not compared, because their messages may differ in production too.
     const difference = effect.threw
       ? null
       : (differences(effect.state, again.state, "state")[0] ??
         differences(effect.value, again.value, "result")[0] ??
         null);
     if (difference !== null || effect.used.size > 0) return difference;
-    // All simulated members share one module, so they agree even on a stale cache. But only the first one fills it.
+    // Detect a cache outside the state. All simulated members share one module, so they agree even on a stale cache,
+    // but only the first run reads the state to fill it.
     const cached = [...effect.read].find((key) => !again.read.has(key));
     return cached === undefined ? null : [`state.${String(cached)}`, "read", "not read"];
   }

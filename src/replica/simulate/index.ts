@@ -39,7 +39,7 @@ export async function simulate<State, Command, Result, Q>(
 ): Promise<SimulateReport> {
   defineMachine(machine as never);
   const checked = checkOptions(options, "options");
-  // A message arrives after all continuations of promises, and no fake timer can hold it back.
+  // Drain promises with a MessageChannel: its message arrives after all continuations, and fake timers cannot delay it.
   const { port1, port2 } = new MessageChannel();
   let drained = (): void => {};
   port1.on("message", () => drained());
@@ -64,7 +64,7 @@ async function search(
     if ("story" in outcome) {
       const again = await runSeed(seed);
       if ("story" in again && again.story === outcome.story) throw failure(outcome, seed);
-      // The earlier runs have shaped the variables of the user's module, so they belong to the repetition.
+      // Report the first seed, because the failure depends on module variables that the earlier runs have changed.
       throw failure(
         outcome,
         first,

@@ -12,7 +12,10 @@ import type { SimulateOptions } from "./options.ts";
 import { type Line, Mistake, type Story } from "./story.ts";
 import { type Surroundings, within } from "./surroundings.ts";
 
-/** The words of JavaScript's own errors. Their class says too little, because `apply` may throw a TypeError on purpose. */
+/**
+ * The messages of JavaScript's own errors, which show a bug in `apply`. The class is not enough, because `apply` may
+ * throw a TypeError on purpose.
+ */
 const CRASHES = [
   /^(ReferenceError|DataCloneError|SynodError: An array|RangeError: (Maximum call|Invalid (time value|array length)))/,
   /^TypeError: Cannot ((read|set|destructure|create|add|assign to read only) propert|convert undefined|mix Big|use 'in')/,
@@ -54,7 +57,7 @@ export class Model {
     return { nowMs, seed: this.#random.below(2 ** 32) };
   }
 
-  /** Another member applies a command a moment later, or replays it after years. */
+  /** The clock and seed for repeating a command, as if another member applied it a moment or years later. */
   #later({ input }: Evaluation): Surroundings {
     if (input.name !== "apply") return input.surroundings;
     return this.surroundings(input.surroundings.nowMs + Math.ceil(10 ** (12 * this.#random.next())));
@@ -96,7 +99,10 @@ export class Model {
     throw new Mistake(`apply crashed with a ${name}: ${message}`, advice, [line], { cause });
   }
 
-  /** A replica also rejects some commands for which `apply` returns. */
+  /**
+   * Checks that a real replica would accept the command too. It rejects some for which `apply` returns, for example if
+   * the new state is not a tree.
+   */
   #checkAccepted(step: Evaluation, context: ApplyContext): void {
     let effect = step.effect;
     const apply = (draft: unknown): unknown => (effect = step.onDraft(draft, this.#later(step))).given;
@@ -149,7 +155,7 @@ export class Model {
       throw this.#broken(`returned ${show(verdict)}`, queries);
   }
 
-  /** A member may take its snapshot after any command. */
+  /** Checks that `snapshots.save` and `restore` preserve this state, because a snapshot may follow any command. */
   #checkSnapshot(state: unknown): void {
     const { snapshots, version = 1 } = this.#machine;
     if (snapshots === undefined) return;

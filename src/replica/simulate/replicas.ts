@@ -25,7 +25,7 @@ const QUERIES = { state: (state: unknown) => state };
 const FIRST_WALL_MS = Date.UTC(2030, 0);
 /** The wall clocks of members differ by up to this much. */
 const SKEW_MS = 200;
-/** It outlasts most faults, but frees a client whose member stays cut off. */
+/** The timeout of a simulated call. It outlasts most faults, but frees a client whose member stays cut off. */
 const TIMEOUT = { timeoutMs: 4_000 };
 
 /** Runs the user's machine and the calls of a replica in each simulated process, and holds them to the model. */

@@ -55,7 +55,8 @@ export async function run(
     await cluster.expectEmptyQueues();
     replicas.checkRefused();
   } catch (thrown) {
-    // A failed check rejects a command on one member, so the engine may complain in the same event.
+    // Prefer the first recorded failure. A failed check rejects a command on one member only, so the engine may report
+    // that too.
     const error = world.failure ?? thrown;
     if (error instanceof SynodError && error.code === "SYNOD_ERR_BAD_REQUEST") throw error;
     const advice = "a bug in synod, if your snapshot functions are deterministic. Please report it with the seed.";

@@ -23,7 +23,10 @@ const FAULTS: readonly (readonly [RegExp, string])[] = [
 
 /** The events of a run, in the user's terms. */
 export class Story {
-  /** The user's clocks are so far ahead of the engine's. To simulate hours of heartbeats would take too long. */
+  /**
+   * How far the user's clocks are ahead of the engine's. Long sleeps are skipped, because simulating hours of
+   * heartbeats would take too long.
+   */
   skippedMs = 0;
   readonly #world: World;
   readonly #times = new Map<Line, number>();
@@ -46,7 +49,10 @@ export class Story {
     for (const [pattern, text] of FAULTS) if (pattern.test(trace)) this.add(() => trace.replace(pattern, text));
   }
 
-  /** Marks the lines that matter. Unless they make a story of their own, it adds the last ones. */
+  /**
+   * Formats the story, with ">" before the `important` lines. With fewer than two of those, it adds the last few
+   * events.
+   */
   tell(important: readonly Line[]): string[] {
     const all = [...this.#times].sort(([, one], [, other]) => one - other);
     const told = all.map(([line, atMs], index) =>

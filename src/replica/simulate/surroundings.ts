@@ -33,7 +33,10 @@ const hrtime: Fake = ({ nowMs }, _, [seconds, nanos]: [number, number] = [0, 0])
 const zoned = (nowMs: number, zone = Temporal.Now.timeZoneId()): Temporal.ZonedDateTime =>
   Temporal.Instant.fromEpochMilliseconds(nowMs).toZonedDateTimeISO(zone);
 
-/** The guide lists these. Each owner is looked up late, because fake timers replace some. */
+/**
+ * The sources of time and randomness that are replaced; docs/how-to/simulate.md lists them. Each owner is looked up at
+ * each use, because fake timers replace some.
+ */
 const SOURCES: readonly (readonly [name: string, owner: () => object | undefined, Record<string, Fake>])[] = [
   ["Date", () => Date, { now: ({ nowMs }) => nowMs }],
   ["Math", () => Math, { random: ({ random }) => random.next() }],
@@ -87,7 +90,7 @@ function* trapSources(): Generator<() => void> {
   }
 }
 
-/** These read the clock only if they get no date. */
+/** Replaces `Date` and `Intl.DateTimeFormat`'s methods, which read the clock when they are called without a date. */
 function* trapDefaultDates(): Generator<() => void> {
   const now = (source: string): number => use?.(source).nowMs ?? Date.now();
   const date = new Proxy(Date, {
@@ -113,6 +116,6 @@ function replace(owner: object, name: string, property: PropertyDescriptor): () 
   return () => (before ? Reflect.defineProperty(owner, name, before) : Reflect.deleteProperty(owner, name));
 }
 
-// Named imports keep these traps, which pass calls through outside `within`. To update them for each call would be
-// slow, and would leave a test's mocked timers in them.
+// Install the traps in the named exports of Node's modules once. Outside `within`, they pass calls through. Updating
+// the exports for each call would be slow, and would leave a test's mocked timers in them.
 within({ nowMs: 0, seed: 0 }, () => ((use = null), syncBuiltinESMExports()));

@@ -1,11 +1,12 @@
-// `(games[name] ??= {})[key] = 1` overwrites `Object.keys` if the input says "constructor" and "keys". No proxy sees that
-// if `games` is new. The built-ins belong to the user's program, so we cannot freeze them, and they are too many to
-// compare at each call. So a call records those that its data names, and they are put back afterward.
+// Protects JavaScript's built-ins from prototype pollution by a machine. For example, `(games[name] ??= {})[key] = 1`
+// overwrites `Object.keys` if the input says "constructor" and "keys". No proxy sees that if `games` is new. The
+// built-ins belong to the user's program, so we cannot freeze them, and they are too many to compare at each call. So
+// each call saves the built-ins that a string in its data could reach, and restores them afterward.
 
 const { defineProperty, deleteProperty, getOwnPropertyDescriptor, getPrototypeOf, ownKeys, setPrototypeOf } = Reflect;
 const { is, keys: assignedKeys } = Object;
 
-/** All that names can reach from plain data. */
+/** Every built-in that a chain of property names can reach from plain data. */
 const ALL = new Set<object>([Object, Array, Map, Set, Date, Uint8Array, ArrayBuffer, String, Number, Boolean, BigInt]);
 const BY_NAME = new Map<unknown, Iterable<object>>();
 for (const holder of ALL) {
@@ -28,7 +29,7 @@ interface Before {
   readonly prototype: object | null;
   readonly fields: Record<PropertyKey, PropertyDescriptor>;
 }
-/** The records of the running call. */
+/** The built-ins that the running call has saved, as they were before it. */
 let call: { before: Map<object, Before> | undefined } | undefined;
 
 /** Records a built-in before the user's code gets it. */
@@ -72,7 +73,10 @@ export function guarded<T>(run: () => T): T {
   }
 }
 
-/** It calls no method, and takes no array apart, because these may be broken. */
+/**
+ * Restores the saved built-ins, and throws if one was changed. Avoids methods and array destructuring, because the
+ * user's code may have broken them.
+ */
 function restore(before: Map<object, Before>): void {
   let changed: PropertyKey | undefined;
   for (const {

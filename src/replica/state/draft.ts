@@ -11,7 +11,7 @@ export function draftOf(base: unknown, tree: Tree, depth = 1, kind = kindOf(base
 }
 
 const MAX_RECORD_FIELDS = 16;
-/** Even the first key of a large object takes long to find, so its keys are counted only once. */
+/** Caches the key counts of large objects, because even starting to enumerate their keys is slow. */
 const sizes = new WeakMap<object, number>();
 
 function isSmallRecord(node: Record<string, unknown>): boolean {
@@ -95,7 +95,7 @@ class ObjectDraft extends Draft {
     return this.holds(name) || this.inherited(name) !== undefined;
   }
 
-  /** A real object sorts them, because integer keys come first. */
+  /** Rebuilds an object after changes, to get JavaScript's order of keys, in which integer keys come first. */
   ownKeys(): string[] {
     const keys = Object.keys(this.base as object).map(notice);
     return this.hasOtherKeys ? Object.keys(Object.fromEntries([...this.keys(keys)].map((key) => [key, 0]))) : keys;
@@ -117,7 +117,10 @@ function indexOf(name: string | symbol): number {
   return typeof name === "string" && String(Number(name) >>> 0) === name ? Number(name) : Infinity;
 }
 
-/** An item keeps its key when its index changes, so it moves without being read. A hole becomes `undefined`. */
+/**
+ * The draft of an array. Each item has an internal key that stays the same when its index changes, so items move
+ * without being read. A hole becomes `undefined`.
+ */
 class ArrayDraft extends Draft {
   /** The items have the keys from `#start` to `#end`, unless `#order` lists them. */
   #start = 0;
@@ -237,7 +240,7 @@ class ArrayDraft extends Draft {
     const from = first < 0 ? Math.max(length + first, 0) : Math.min(first, length);
     const wanted = given.length === 1 ? length : Math.trunc(given[1] as number) || 0;
     const count = Math.min(Math.max(wanted, 0), length - from);
-    // A few items move faster one by one than all keys are listed.
+    // If few items move, the native `splice` is faster than building `#order` for the whole array.
     if (count === items.length || length - from < length / 100)
       return Array.prototype.splice.call(this.proxy, from, count, ...items);
     const taken = [];
@@ -260,7 +263,7 @@ class ArrayDraft extends Draft {
   }
 }
 
-/** A `break` would end a generator, but a native iterator goes on afterward. */
+/** Makes a generator behave like a native iterator, which can continue after a `break`. */
 function unclosable(generator: Iterable<unknown>): Iterable<unknown> {
   return Object.assign(generator, { return: undefined });
 }

@@ -1,5 +1,5 @@
-// Values that behave alike get the same bytes, on any version of Node. `v8.serialize` does not promise that.
-// The order of keys is kept, because `apply` can see it.
+// The binary encoding of plain data. Values that behave alike get the same bytes, on any version of Node.
+// `v8.serialize` does not promise that. The order of keys is kept, because `apply` can see it.
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { LIMITS } from "../../base/limits.ts";
@@ -85,7 +85,7 @@ export class Encoder {
 /** Decodes a series of values from the steps of their encoders. */
 export class Decoder {
   readonly values: unknown[] = [];
-  /** What `weigh` would say about them. */
+  /** The total weight of `values`, as `weigh` would compute it. */
   weight = 0;
   readonly #open = [{ kind: "array" as Container, node: this.values as unknown, at: 0, size: Infinity }];
 

@@ -27,16 +27,18 @@ export abstract class Overlay {
   readonly base: unknown;
   readonly kind: Container;
   readonly tree: Tree;
-  /** The level at which the command found it. */
+  /** The container's depth in the state before the command. */
   readonly depth: number;
-  /** Where the command has left it. It has no place if the command dropped it. */
+  /** The container's position in the state after the command. Undefined if the command dropped it. */
   place: Place | undefined;
   readonly #access: Access;
   /** What `open` gave for the values of the base, wherever they are now. */
   #opened: Map<unknown, unknown> | ByIndex | undefined;
   #replaced: Map<unknown, unknown> | undefined;
   #removed: Set<unknown> | undefined;
-  /** These keys come after those of the base. A key that was removed and added again is in both. */
+  /**
+   * The added keys, which come after those of the base. A key that was removed and added again is also in `#removed`.
+   */
   #added: Map<unknown, unknown> | undefined;
   #writes: (readonly [key: unknown, value: unknown])[] | undefined;
 
@@ -101,7 +103,10 @@ export abstract class Overlay {
     yield* this.#added?.keys() ?? [];
   }
 
-  /** Gives a place to all that the command has read or written here. Returns whether there is something to commit. */
+  /**
+   * Assigns a position in the new state to every value that the command has read or written in this container. Returns
+   * whether there is something to commit.
+   */
   prepare(place: Place): boolean {
     const { tree } = this;
     this.#opened?.forEach((child, key) => {
@@ -112,7 +117,7 @@ export abstract class Overlay {
     this.#replaced?.forEach((value, key) => {
       const node = tree.take(value, place, key);
       if (!isSameLeaf(this.#access.get(this.base, key), node)) return void (this.#writes ??= []).push([key, node]);
-      // It replaces itself, which is no change.
+      // The new value equals the old one, so there is nothing to write.
       tree.gain -= this.#loss(key);
       this.#replaced?.delete(key);
     });
@@ -123,7 +128,10 @@ export abstract class Overlay {
     return this.isChanged();
   }
 
-  /** The weight of what has left the state from here. Every overlay that stays must have its place by now. */
+  /**
+   * The weight of the values that the command removed from this container. Call it only after all overlays are
+   * prepared.
+   */
   loss(): number {
     let loss = 0;
     for (const key of this.place ? (this.#removed ?? []) : this.#keysOfBase())

@@ -2,7 +2,10 @@ import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isPlainObject } from "../../base/input/checks.ts";
 
-/** The kinds of values that hold others. A dictionary is an object without a prototype. Their order is a format. */
+/**
+ * The kinds of values that hold others. A dictionary is an object without a prototype. Do not reorder them: the index
+ * is their tag in the encoding.
+ */
 export const CONTAINERS = ["object", "dictionary", "array", "map", "set"] as const;
 export type Container = (typeof CONTAINERS)[number];
 type Kind = Container | "primitive" | "bytes" | "date";
@@ -23,7 +26,7 @@ export interface Access<Node = unknown, Key = unknown> {
   delete(node: Node, key: Key): unknown;
 }
 
-/** An object is a key by its identity, which no snapshot can keep. */
+/** Objects cannot be keys of a Map or Set, because they compare by identity, which a snapshot cannot preserve. */
 export const BAD_KEY = "has an object or a symbol as a key. Use a string or a number";
 export const TOO_DEEP = `contains itself, or has more than ${LIMITS.dataDepth.value} levels`;
 
@@ -81,7 +84,7 @@ export const ACCESS: Readonly<Record<Container, Access>> = {
   },
 };
 
-/** By name, because a test runner such as Jest has its own copy of each class. */
+/** The supported classes. Matched by name, because a test runner such as Jest has its own copy of each class. */
 const CLASSES = new Map<unknown, Kind>([
   ["Array", "array"],
   ["Map", "map"],

@@ -66,7 +66,7 @@ export class State {
     return finished;
   }
 
-  /** Its encoding. It must not change before the last piece. */
+  /** Encodes the state in pieces. The state must not change before the last one. */
   pieces(): Generator<Uint8Array> {
     return piecesOf(this.#root);
   }

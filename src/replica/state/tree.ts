@@ -16,7 +16,7 @@ import {
 /** A draft's proxy answers this key with its overlay. */
 export const OVERLAY = Symbol("overlay");
 
-/** A tree needs this much of the class in overlay.ts. */
+/** The part of the class `Overlay` (overlay.ts) that `Tree` needs. */
 interface Overlay {
   readonly proxy: object;
   readonly base: unknown;
@@ -54,7 +54,10 @@ function checkUnshared(first: Place | undefined, second: Place): void {
   throw badData(pathOf(first), `and ${nameOfPath(pathOf(second))} are the same object. ${advice}`);
 }
 
-/** The tree that one call of the user's code leaves. Its check visits only what that call has read or written. */
+/**
+ * Checks that the state is still a tree after one call of the user's code. Visits only what that call has read or
+ * written.
+ */
 export class Tree {
   /** Says what a draft sees in place of each inner container. Only a tree that is never committed has one. */
   readonly pin: ((node: unknown) => unknown) | undefined;
