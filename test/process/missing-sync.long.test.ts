@@ -65,7 +65,7 @@ async function lostWrites(cluster: TestCluster, load: LoadRun): Promise<string |
 }
 
 it("the linearizability checker detects that batches of the WAL are not synced", async () => {
-  expect(await killWithout("log-batch", 50, LARGE)).toMatch(/^violation: /);
+  expect(await killWithout("wal-batch", 50, LARGE)).toMatch(/^violation: /);
 });
 
 it.each([

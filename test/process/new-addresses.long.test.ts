@@ -71,8 +71,8 @@ describe("members that all come back at other addresses", () => {
         const statuses = await Promise.all(
           urls.map(async (url, ordinal) => ({ ...(await changes(url).status()), ordinal })),
         );
-        const situation = { pods, members: new Map(statuses.entries()), clusterId: null };
-        return sendPeerAddresses(situation as never).filter((action) => action.type === "sendPeerAddresses");
+        const clusterState = { pods, members: new Map(statuses.entries()), clusterId: null };
+        return sendPeerAddresses(clusterState as never).filter((action) => action.type === "sendPeerAddresses");
       };
       await expect.poll(missing, { timeout: 30_000 }).toHaveLength(3);
       for (const { to, peers } of await missing())

@@ -178,9 +178,10 @@ describe("recovering a member's directory", () => {
     expect((await readdir(join(directory, "replaced-aaaaaaaa"))).sort()).toEqual([
       "bootstrap.json",
       "identity.json",
-      "wal",
+
       "progress.json",
       "snapshots",
+      "wal",
     ]);
   });
 

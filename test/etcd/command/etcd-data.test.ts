@@ -49,6 +49,7 @@ test("every command with a data directory refuses etcd's", async () => {
 
 test.for(["synod", "member"])("a member does not start empty above the data directory %s", async (name) => {
   const data = directoryWith(`${name}/identity.json`);
+  mkdirSync(join(data, name, "wal"));
   const started = startNode({ name: "a", data, listen: "127.0.0.1:0" }).then((node) => node.stop());
   await expect(started).rejects.toThrow(`--data ${join(data, name)}`);
   expect(readdirSync(data)).toEqual([name]);

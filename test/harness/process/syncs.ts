@@ -49,6 +49,6 @@ export function skippedLine(kind: string, path: string): string {
 }
 
 /** Counts the skipped syncs in the output of a node. */
-export function countSkipped(wal: string): number {
-  return wal.split("\nsync skipped: ").length - 1 + (wal.startsWith("sync skipped: ") ? 1 : 0);
+export function countSkipped(log: string): number {
+  return log.split("\nsync skipped: ").length - 1 + (log.startsWith("sync skipped: ") ? 1 : 0);
 }
