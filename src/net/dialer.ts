@@ -18,7 +18,10 @@ export interface Route {
   readonly tls?: ((host: string) => DialTls) | undefined;
 }
 
-/** For callers that prove the cluster key after the handshake. An expired certificate must not block its replacement. */
+/**
+ * Accepts any server certificate. This is for connections on which both sides prove the cluster key after the
+ * handshake, so that an expired certificate cannot block its own replacement.
+ */
 export const ANY_CERTIFICATE: Route = { tls: () => ({ rejectUnauthorized: false, minVersion: "TLSv1.3" }) };
 
 /** Begins to connect. A refused socket fails with a `SynodError` before other listeners hear of its handshake. */
@@ -64,8 +67,11 @@ export function lacksTls({ code }: NodeJS.ErrnoException): boolean {
   return code === "ERR_SSL_WRONG_VERSION_NUMBER" || code === "ERR_SSL_PACKET_LENGTH_TOO_LONG";
 }
 
-/** Without the brackets around an IPv6 address. */
+/** The host of a URL, without the brackets around an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
 
-/** TLS does not allow an IP address as a server name. Without a name, Node looks for the address in the certificate. */
+/**
+ * The server name (SNI) for a host. It is undefined for an IP address, because TLS does not allow one there. Node then
+ * looks for the address in the certificate.
+ */
 export const serverNameOf = (host: string): string | undefined => (isIP(host) === 0 ? host : undefined);

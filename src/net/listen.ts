@@ -9,7 +9,10 @@ export type ListenAddress = HostPort | { readonly path: string };
 
 export const nameOf = (address: ListenAddress): string => ("path" in address ? address.path : formatHostPort(address));
 
-/** Port 0 selects a free port, which the result has. Throws `SYNOD_ERR_BAD_REQUEST` if the address cannot be used. */
+/**
+ * Binds `server`, and returns the bound address. Port 0 selects a free port. Throws `SYNOD_ERR_BAD_REQUEST` if the
+ * address cannot be used.
+ */
 export async function listenOn<Address extends ListenAddress>(server: Server, address: Address): Promise<Address> {
   const given: ListenAddress = address;
   try {
@@ -40,7 +43,7 @@ const SOCKET_PROBLEMS: Readonly<Record<string, string>> = {
   EINVAL: "the path is too long",
 };
 
-/** A process that is killed leaves its socket file behind. Other files and live sockets stay. */
+/** Deletes the socket file that a killed process has left behind. Other files and live sockets stay. */
 async function removeStaleSocket(path: string): Promise<void> {
   const file = await lstat(path).catch(() => null);
   if (file?.isSocket() !== true) return;

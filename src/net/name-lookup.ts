@@ -33,7 +33,7 @@ async function askServers(host: string): Promise<readonly string[]> {
     const results = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
     const found = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
     if (found.length > 0) return found;
-    // This name may exist, and the next one may belong to another machine.
+    // Stop after a timeout: this name may exist, and the next search domain could lead to another machine.
     if (results.some((result) => result.status === "rejected" && result.reason.code === "ETIMEOUT")) break;
   }
   throw new Error(`the name servers gave no address for ${host}`);
@@ -74,7 +74,7 @@ export class NameLookup {
   /** `find` as the `lookup` option for sockets. */
   readonly forSocket = asSocketOption((host) => this.find(host));
 
-  /** The addresses in the order of their source. */
+  /** Resolves `host`. Unlike `find`, it keeps the addresses in the resolver's order. */
   search(host: string, timeoutMs: number): Promise<readonly string[]> {
     const cancels: (() => void)[] = [];
     return new Promise<readonly string[]>((resolve, reject) => {

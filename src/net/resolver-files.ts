@@ -32,7 +32,7 @@ export function listedAddressesOf(host: string, hosts = readIfPossible(HOSTS_FIL
   });
 }
 
-/** The last `search` or `domain` line wins. */
+/** The search domains in the text of a `resolv.conf`. The last `search` or `domain` line wins. */
 export function searchDomainsIn(text: string): string[] {
   const last = [...text.matchAll(/^(?:search|domain)[ \t]+(.+)$/gm)].at(-1)?.[1] ?? "";
   return last

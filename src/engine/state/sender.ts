@@ -5,7 +5,7 @@ import { fromUtf8 } from "../../base/codec/utf8.ts";
 export interface Sender {
   /** A principal, or the address of an unauthenticated client. Empty for a member's own commands. */
   readonly name: string;
-  /** Whether it may use only what it owns. */
+  /** Whether the principal may use only the sessions and leases that it owns. */
   readonly confined: boolean;
   /** The memory that its kept results may take in one table, if it has a limit of its own. */
   readonly maxKeptBytes?: number | undefined;

@@ -34,7 +34,7 @@ export interface Call {
   readonly account: Account;
   /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */
   readonly congested: boolean;
-  /** The handler sets it to have the call counted. */
+  /** A handler sets this to have the call counted in the metrics. */
   meter?: CallMeter;
   /** The value of a request header. `name` is in lower case. */
   metadata(name: string): string | undefined;
@@ -59,7 +59,7 @@ export interface Call {
 export interface CallMeter {
   received(bytes: number): void;
   sent(bytes: number): void;
-  /** Only the first code counts. */
+  /** Records the status of the call. If it is called again, only the first code counts. */
   ended(code: Code): void;
 }
 

@@ -8,10 +8,11 @@ import { Stream, type StreamHost } from "./stream.ts";
 /** The limit for open streams on one connection, however much memory there is. */
 export const MAX_STREAMS = 16_384;
 const MAX_HEADER_BYTES = 32 * 1024;
-/** The windows of the streams already bound memory, so that of the connection is large enough not to throttle them. */
+/** The connection's flow-control window. It can be large, because the windows of its streams already bound memory. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
 const SESSION_OPTIONS = {
-  // Memory accounting bounds unsent responses. Node's default of 10 MB would refuse calls while one large response is sent.
+  // Memory accounting bounds unsent responses. Node's default of 10 MB would refuse calls while one large response
+  // is sent.
   maxSessionMemory: 4096,
   maxHeaderListPairs: LIMITS.headers.value,
   // By default, a program that cancels over 1,000 watches at once loses its connection.
@@ -21,14 +22,20 @@ const SESSION_OPTIONS = {
 /** The memory of a session, with its header tables. Most of it is native. */
 const SESSION_BYTES = 24 * 1024;
 
-/** A silent client gets a ping after the first time, and counts as dead after the second. No sync is in between. */
+/**
+ * After these periods of silence, a client gets a ping, and then its connection is closed. A slow disk does not matter
+ * here, because a pong waits for no sync.
+ */
 const PING_AFTER_SECONDS = 30;
 const DEAD_AFTER_SECONDS = 60;
-/** Against clients that connect and stay silent. Their settings need a few round trips at most. */
+/** A new connection is closed unless its HTTP/2 settings arrive in this time. They need a few round trips at most. */
 const PREFACE_SECONDS = 10;
 /** How many bytes of frames may pile up unseen in paused streams; see `#countPausedStreams`. */
 const UNSEEN_BYTES = 256 * 1024;
-/** Bytes that may be unfinished headers count from this many on. nghttp2 takes at most nine frames for one request. */
+/**
+ * Bytes that may belong to unfinished headers are charged once they reach `fromBytes`. The charge stops at `maxBytes`,
+ * because nghttp2 accepts at most nine frames of headers for one request.
+ */
 const UNFINISHED_HEADERS = { fromBytes: 16 * 1024, maxBytes: 9 * 16 * 1024 };
 /** Huffman coding lets headers grow as they are decoded. */
 const BYTES_PER_HEADER_BYTE = 2;
@@ -40,7 +47,7 @@ export class Connection implements StreamHost {
   readonly streams = new Set<Stream>();
   /** Resolves when the connection has closed. */
   readonly closed: Promise<void>;
-  /** In seconds. It counts ticks, so that a pause of this process does not count against the client. */
+  /** The connection's age in seconds. It counts ticks, so that a pause of this process does not time the client out. */
   age = 0;
   readonly #session: ServerHttp2Session;
   /** The part of the socket's `bytesRead` that `#countPausedStreams` knows to be in no paused stream. */

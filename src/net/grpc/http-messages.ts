@@ -14,11 +14,14 @@ export interface HttpRequest {
   /** Asks the client for no more data. Data within its window can still arrive. */
   pause(): unknown;
   resume(): unknown;
-  /** The body counts in the memory accounting until the response closes. Its reader has dropped all but this many bytes. */
+  /**
+   * Sets the memory charged for the body to `bytes`, once its reader has dropped the rest. Otherwise the whole body
+   * stays charged until the response closes.
+   */
   countOnly(bytes: number): void;
 }
 
-/** The response to such a request. Its text counts in the memory accounting until it is sent. */
+/** The response to an `HttpRequest`. Its text is charged to the connection's account until it is sent. */
 export interface HttpResponse {
   readonly req: HttpRequest;
   statusCode: number;

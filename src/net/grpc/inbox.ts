@@ -4,7 +4,7 @@ const NO_BYTES: Buffer = Buffer.alloc(0);
 
 /** The bytes of a call that are not delivered yet. The buffer behind them is charged to the account. */
 export class Inbox {
-  /** They are never overwritten, so a handler may keep a part of them. */
+  /** The undelivered bytes. They are never overwritten, so a handler may keep a view into them. */
   bytes = NO_BYTES;
   /** The size of the unfinished message, if it is known. The buffer grows beyond that only if the data needs it. */
   expectedBytes = 0;

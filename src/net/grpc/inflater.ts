@@ -33,7 +33,7 @@ export class Inflater {
     if (!this.#busy) this.#runNext();
   }
 
-  /** Its call is over, so `done` will not be called. */
+  /** Cancels an inflation because its call has ended. `done` will not be called. */
   remove(inflation: Inflation): void {
     this.#waiting.delete(inflation);
   }
@@ -55,7 +55,7 @@ export class Inflater {
         code: Code.unavailable,
         message: "The server has no memory for this request. Send fewer at once, or give it more memory.",
       };
-    // A small result is a view into a chunk of 16 KiB.
+    // Copy the result, because a small one is a view that would keep a chunk of 16 KiB alive.
     return Buffer.from(bytes);
   }
 

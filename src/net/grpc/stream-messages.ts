@@ -16,7 +16,7 @@ class StreamRequest extends EventEmitter implements HttpRequest {
   readonly url: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly socket: Socket;
-  /** What Node buffers for a paused stream has its own charge. */
+  /** Always 0, because `Stream` already charges what Node buffers for a paused stream. */
   readonly readableLength = 0;
   readonly #stream: Stream;
   readonly #uploads: Uploads;
@@ -80,7 +80,7 @@ class StreamRequest extends EventEmitter implements HttpRequest {
   }
 }
 
-/** The response to a request that is not a gRPC call. It listens to the stream for both. */
+/** The response to a request that is not a gRPC call. As the stream's listener, it also passes the body on to `req`. */
 export class StreamResponse extends EventEmitter implements HttpResponse, StreamListener {
   readonly req: StreamRequest;
   statusCode = 200;

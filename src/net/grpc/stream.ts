@@ -96,7 +96,7 @@ export class Stream {
     return this.#source.readableLength;
   }
 
-  /** Passes that part to the listener. */
+  /** Passes the bytes that Node has buffered for this paused stream to the listener. */
   readBuffer(): void {
     // A larger read would raise the high-water mark, and thus what a paused stream buffers.
     const step = this.#source.readableHighWaterMark;
@@ -121,7 +121,7 @@ export class Stream {
     if (!this.isClosed) this.#source.respond(headers, options);
   }
 
-  /** Sends `parts`, and charges them until they are sent. If `sent` is given, the caller answers for their memory. */
+  /** Sends `parts`, and charges them until they are sent. If `sent` is given, the caller must charge their memory. */
   write(parts: readonly (Uint8Array | string)[], sent?: () => void): void {
     const [source, unsent] = [this.#source, this.#unsent];
     if (this.isClosed) return;

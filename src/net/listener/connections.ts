@@ -3,11 +3,9 @@ import { Shares } from "../../base/shares.ts";
 import type { MemoryAccounting } from "../memory-accounting/accounting.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
-/**
- * Slots that clients cannot use: they are for probes, peers, and connections that have not identified themselves yet.
- */
+/** How many connections of the limit are reserved for probes, peers, and clients that have not authenticated yet. */
 const RESERVED = 128;
-/** What TLS adds to a connection, and what it needs on top of that during the handshake. */
+/** The memory that TLS adds to a connection, and the extra memory during its handshake. */
 const TLS_BYTES = 40 * 1024;
 const HANDSHAKE_BYTES = 16 * 1024;
 
@@ -18,7 +16,7 @@ interface Entry {
   phase: Phase;
   /** Unanswered requests. */
   requests: number;
-  /** The flow in whose share it counts while it is busy. */
+  /** The flow whose share of connections this one counts toward while it is busy. */
   flow: string | null;
   /** The newest unanswered request. */
   newest: { readonly complete: boolean } | null;
@@ -39,7 +37,8 @@ export interface ConnectionTimeouts {
 /**
  * All connections to a listener, from clients, probes and peers. A new connection is always accepted: at the limit, it
  * evicts the one that has been silent the longest, or else the one that has been idle the longest. Clients with a
- * request or a WebSocket share all slots except a reserve. So idle or hostile clients cannot lock out probes or peers.
+ * request or a WebSocket share the limit except for a reserve. So idle or hostile clients cannot lock out probes or
+ * peers.
  */
 export class Connections {
   readonly #accounting: MemoryAccounting;
@@ -79,7 +78,7 @@ export class Connections {
     this.#accounting.of(socket).keep(TLS_BYTES + HANDSHAKE_BYTES);
   }
 
-  /** Counts the connection as idle while it serves a public request, so that it does not use up a client slot. */
+  /** Counts the connection as idle while it serves a public route, such as `/healthz`, so that it uses no share. */
   servesPublic(requestSocket: Socket): void {
     const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
@@ -92,7 +91,7 @@ export class Connections {
     this.#freeMemory();
   }
 
-  /** Node's HTTP server enforces such timeouts only if it listens itself. */
+  /** Closes the connections that have exceeded a timeout. Node's HTTP server does that only if it listens itself. */
   closeOverdue({ silentMs, requestMs, idleMs }: ConnectionTimeouts): void {
     const nowMs = performance.now();
     for (const [socket, { phase, requests, newest, sinceMs }] of this.#entries) {

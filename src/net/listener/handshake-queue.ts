@@ -2,13 +2,19 @@ import type { Socket } from "node:net";
 import { addressFlow } from "../../base/shares.ts";
 import { CHUNK_BYTES, type MemoryAccounting } from "../memory-accounting/accounting.ts";
 
-/** Clients that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
+/**
+ * The share of the memory for unauthenticated clients that connections outside the queue may fill. The rest is for the
+ * connections that wait in the queue.
+ */
 const RUNNING_SHARE = 1 / 2;
 /** How many handshakes begin in one turn of the event loop. Between turns, Node frees the memory of closed ones. */
 const PER_TURN = 32;
-/** How often to look for room. It is only the resolution of the wait. */
+/** How often the queue checks whether there is memory for another handshake. */
 const CHECK_MS = 10;
-/** Longer than the slowest bcrypt. It counts checks instead of time, so that a pause of this process does not count. */
+/**
+ * After this many checks without free memory, handshakes begin anyway. That takes longer than the slowest bcrypt login.
+ * It counts checks instead of time, so that a pause of this process does not count.
+ */
 const MAX_FAILED_CHECKS = 200;
 
 interface AddressQueue {
@@ -19,11 +25,12 @@ interface AddressQueue {
 }
 
 /**
- * Begins TLS handshakes a few at a time. Addresses take turns.
+ * Begins TLS handshakes a few at a time, round-robin by address.
  *
- * The queue lets a crowd in only as fast as its clients authenticate. A connection needs a sixth of the memory before
- * its handshake, so the memory accounting need not close any. If nobody makes room, the wait ends, and the memory
- * accounting closes the oldest unauthenticated connections as usual. So stalled handshakes cannot keep clients out.
+ * Unauthenticated connections share little memory, and a handshake makes a connection several times as large. So when
+ * many clients connect at once, they wait here until earlier ones have authenticated, and none has to be closed. If no
+ * memory becomes free, handshakes begin anyway, and the memory accounting closes the oldest unauthenticated
+ * connections. So stalled handshakes cannot keep clients out.
  */
 export class HandshakeQueue {
   /** When a client last had to wait for others. */
@@ -42,7 +49,7 @@ export class HandshakeQueue {
     this.#maxWaitMs = maxWaitMs;
   }
 
-  /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
+  /** Calls `begin` when the socket's handshake may start, with all its bytes unread, unless the client has gone. */
   add(socket: Socket, begin: () => void): void {
     const address = addressFlow(socket.remoteAddress);
     const queue = this.#waiting.get(address) ?? { starts: new Set(), sinceMs: performance.now() };
@@ -65,7 +72,10 @@ export class HandshakeQueue {
     this.#isScheduled = true;
   }
 
-  /** A paused socket would go on reading, and no account would count that. Returns a function that undoes the reads. */
+  /**
+   * Reads and charges what a waiting client sends, because even a paused socket would buffer bytes that no account
+   * counts. Returns a function that puts the bytes back.
+   */
   #readAhead(socket: Socket): () => void {
     const account = this.#accounting.of(socket);
     const ownBytes = account.used;

@@ -5,7 +5,10 @@ import type { Account } from "../memory-accounting/accounting.ts";
 import { type TaskQueue, taskQueueOf } from "../scheduler/task-queue.ts";
 import { setTcpSocket, tcpSocketOf } from "../tcp-socket.ts";
 
-/** Nothing can interrupt a parser. This many bytes of TLS key updates or tiny requests take it about a millisecond. */
+/**
+ * How many bytes the parser gets at once. It cannot be interrupted, and needs about a millisecond for this many bytes
+ * of TLS key updates or tiny requests.
+ */
 const PIECE_BYTES = 4 * 1024;
 /** The most that Node.js reads from a socket at once. */
 const READ_BYTES = 64 * 1024;

@@ -2,11 +2,14 @@ import type { Socket } from "node:net";
 import { addressFlow } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
-/** The limit for a server that admits nobody, such as one for probes. Its clients get a quarter of this. */
+/**
+ * The memory limit for a server whose clients never authenticate, such as one for probes. They can use only
+ * `UNAUTHENTICATED_SHARE` of it.
+ */
 export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
 /** The memory of a connection that holds no data: its socket, its parser and its timers. */
 const CONNECTION_BYTES = 8 * 1024;
-/** The objects around one piece of data, however short it is. */
+/** The memory of the JavaScript objects that wrap one chunk of data, however short the chunk is. */
 export const CHUNK_BYTES = 512;
 /** An account of this size is never refused, so probes and lease renewals always get through. */
 const MODEST_BYTES = 128 * 1024;
@@ -75,7 +78,10 @@ export class MemoryAccounting {
   readonly admitted = new Side();
   /** The accounts that hold each buffer. The first one pays for it. */
   readonly shared = new Map<ArrayBufferLike, Set<Account>>();
-  /** The owner of the one response that may exceed the limit. It could never be sent otherwise. */
+  /**
+   * The account of the one response at a time that may exceed the limit. Without this overdraft, a response that is
+   * larger than the limit could never be sent.
+   */
   overdrawnBy: Account | undefined;
   readonly #accounts = new WeakMap<Socket, Account>();
 
@@ -113,7 +119,7 @@ export class MemoryAccounting {
       const isFull = this.used > this.limit;
       const { used } = this.unauthenticated;
       if (used > this.unauthenticatedLimit || (isFull && used > this.limit * LAST_UNAUTHENTICATED_SHARE)) {
-        // Peers and probes are unauthenticated only for a moment, so age counts too.
+        // Prefer to close old connections, because those of peers and probes are unauthenticated only for a moment.
         this.#evict(this.unauthenticated, (account) => account.used * (this.opened - account.number + 1));
       } else if (isFull) this.#evict(this.admitted, (account) => account.used);
       else return;
@@ -127,12 +133,12 @@ export class MemoryAccounting {
   }
 }
 
-/** The last one wins a tie. */
+/** The element with the largest weight. The last one wins a tie. */
 function heaviest<T>(all: Iterable<T>, weigh: (one: T) => number): T {
   return [...all].reduce((most, next) => (weigh(next) >= weigh(most) ? next : most));
 }
 
-/** One connection's part of the memory for clients. A charge may destroy this socket or another one. */
+/** The memory that one connection holds. A charge beyond the limit destroys this socket or another one. */
 export class Account {
   readonly accounting: MemoryAccounting;
   /** Accounts are numbered in the order in which they open. */
@@ -164,8 +170,8 @@ export class Account {
   }
 
   /**
-   * Moves an unauthenticated connection to the flow with this principal, or without one to the flow at its address.
-   * Returns false, and moves nothing, if there is no room for another connection.
+   * Moves an unauthenticated connection to the admitted side: into the flow of `principal`, or of its address if
+   * `principal` is null. Returns false, and moves nothing, if there is no room for another connection.
    */
   admit(principal: string | null): boolean {
     if (this.#closed || !this.isUnauthenticated) return !this.#closed;
@@ -180,7 +186,7 @@ export class Account {
     return true;
   }
 
-  /** Like `hasRoom`, for a caller that refuses the work otherwise. That counts as a reached limit. */
+  /** Like `hasRoom`, but also reports a reached limit if there is no room. Use it where the request is then refused. */
   admits(bytes: number): boolean {
     return this.hasRoom(bytes) || this.refuse();
   }
@@ -197,20 +203,23 @@ export class Account {
     return fits || isFair;
   }
 
-  /** Like `admits`, for memory that stays in use. Enough is always left for requests and responses. */
+  /**
+   * Whether there is room for long-lived memory, such as a watch. Such memory may fill only a part of the limit, so
+   * that enough is left for requests and responses.
+   */
   mayKeep(bytes: number): boolean {
     if (this.#closed || this.isUnauthenticated) return this.admits(bytes);
     return this.#hasRoomToKeep(bytes, this.#flow.used) || this.refuse();
   }
 
-  /** A negative number releases memory. */
+  /** Charges memory to this account, and closes connections if that exceeds the limit. Negative `bytes` release it. */
   charge(bytes: number): void {
     if (this.#closed) return;
     this.#count(bytes);
     if (bytes > 0) this.accounting.settle();
   }
 
-  /** Like `charge`, for memory that stays in use. */
+  /** Like `charge`, for long-lived memory, such as a watch or the state of TLS. */
   keep(bytes: number): void {
     if (this.#closed) return;
     this.#kept += bytes;

@@ -1,7 +1,7 @@
 import { IncomingMessage, ServerResponse } from "node:http";
 import { type Account, CHUNK_BYTES } from "./accounting.ts";
 
-/** A request whose body counts until its response has ended. */
+/** A request whose body is charged to its connection's account until its response has ended. */
 export class CountedRequest extends IncomingMessage {
   /** Set while the response is open. */
   account: Account | null = null;
@@ -24,7 +24,7 @@ export class CountedRequest extends IncomingMessage {
     return bytes;
   }
 
-  /** The reader of the body has dropped all but this many bytes. */
+  /** Sets the charge for the body to `bytes`. The reader of the body calls this once it has dropped the rest. */
   countOnly(bytes: number): void {
     this.account?.charge(bytes - this.#countedBytes);
     this.#countedBytes = bytes;
@@ -33,7 +33,7 @@ export class CountedRequest extends IncomingMessage {
 
 type Written = (error?: Error | null) => void;
 
-/** A response whose bytes count until the operating system has taken them. */
+/** A response whose bytes are charged to its connection's account until the operating system has taken them. */
 export class CountedResponse extends ServerResponse<CountedRequest> {
   override write(chunk: string | Uint8Array, encoding?: BufferEncoding | Written, callback?: Written): boolean {
     const written = typeof encoding === "function" ? encoding : callback;
@@ -52,7 +52,7 @@ export class CountedResponse extends ServerResponse<CountedRequest> {
     return this;
   }
 
-  /** Returns a function that releases the chunk. */
+  /** Charges a chunk to the account. Returns a function that releases it. */
   #count(chunk: string | Uint8Array): () => void {
     const { account } = this.req;
     const isText = typeof chunk === "string";

@@ -5,9 +5,9 @@ import { LIMITS } from "../../base/limits.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
 import type { Account, MemoryAccounting } from "./accounting.ts";
 
-/** The objects of a request, its response and its handler. */
+/** The estimated memory of the objects of a request, its response and its handler. */
 const REQUEST_BYTES = 6 * 1024;
-/** A header of four bytes becomes two strings. */
+/** Parsed headers take far more memory than their text, because even a header of four bytes becomes two strings. */
 const BYTES_PER_HEADER_BYTE = 8;
 
 /**
@@ -83,7 +83,9 @@ class CountedConnection {
     if (this.#openResponses++ === LIMITS.pipelinedRequests.value) atLimit("pipelinedRequests", this.#socket.destroy());
   }
 
-  /** The connection leaves HTTP, and its new owner counts its bytes. */
+  /**
+   * Stops counting after an upgrade to WebSocket. The code that takes over the socket charges its bytes from now on.
+   */
   upgraded(): void {
     this.#socket.off("data", this.#afterParser);
     // The listener may still run once, for the chunk with the handshake.

@@ -6,7 +6,7 @@ export interface Competitor {
   usedMs: number;
 }
 
-/** More than one turn, so that a new flow goes before those that have not had their turn in this round. */
+/** Longer than a time slice, so that a competitor that was idle goes before those that still wait in this round. */
 const HEAD_START_MS = 1;
 
 /**
@@ -26,17 +26,18 @@ export class FairQueue<T extends Competitor> {
     this.#heap.add(competitor);
   }
 
-  /** Takes out the next competitor. The queue must not be empty. Call `charge` after its turn. */
+  /** Takes out the next competitor. The queue must not be empty. Call `charge` after the competitor has run. */
   pop(): T {
     const first = this.#heap.take();
     this.#clockMs = Math.max(this.#clockMs, first.usedMs);
     return first;
   }
 
-  /** Counts a turn, and puts the competitor back if it `hasMore` to do. */
+  /** Counts the time for which a competitor ran, and puts it back if it `hasMore` to do. */
   charge(competitor: T, ms: number, hasMore: boolean): void {
     competitor.usedMs += ms;
-    // Without this, an endless row of new flows would stop the clock, and starve everybody who has had a turn.
+    // Advance the clock here too. New competitors start just before it, so if it stood still, an endless series of them
+    // would starve every competitor that has already run.
     this.#clockMs += ms / (this.#heap.size + 1);
     if (hasMore) this.#heap.add(competitor);
   }

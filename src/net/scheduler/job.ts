@@ -9,7 +9,7 @@ import { type Leave, Seats } from "./seats.ts";
 /** A read that ends within this many steps is cheap, and needs no seat. */
 export const CHEAP_STEPS = 3;
 
-/** A read that waits for a seat holds only its request. */
+/** Bounds the memory of expensive reads: only a few run at once, and one that waits holds nothing but its request. */
 const READ_SEATS = new Seats(LIMITS.runningReads.value, LIMITS.waitingReads.value);
 const GONE = new SynodError("SYNOD_ERR_BUSY", "The member dropped the read, because its client has gone.");
 const CROWDED = limitError("waitingReads");
@@ -30,7 +30,10 @@ export class Job {
     this.taskQueue = taskQueue;
   }
 
-  /** For a request that collects the results of several reads, one after the other. It must call `end`. */
+  /**
+   * Keeps the seat after a read has ended, until `freeSeat` or `end`. This is for a request that collects the results
+   * of several reads, because those results stay in memory.
+   */
   keepSeat(): void {
     this.#keepsSeat = true;
   }

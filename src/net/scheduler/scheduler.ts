@@ -12,12 +12,12 @@ const HEAVY_SLICES = 8;
 
 /** The flow of all clients that have shown no credentials although they are required. */
 export const UNAUTHENTICATED = "unauthenticated";
-/** Their time counts this many times, so they get a small share while others have work. */
+/** The time of unauthenticated clients counts this many times, so they get a small share while others have work. */
 const UNAUTHENTICATED_COST = 8;
 
 /** The queued work of one connection. Only the scheduler changes the fields after `tasks`. */
 export interface ScheduledQueue {
-  /** A principal, an address, or `UNAUTHENTICATED`. It may change. */
+  /** The name of its flow: a principal, an address, or `UNAUTHENTICATED`. It changes when the client authenticates. */
   readonly flow: string;
   readonly tasks: (() => void)[];
   usedMs: number;
@@ -43,8 +43,10 @@ export interface EventLoop {
 }
 
 /**
- * Shares the event loop's time: equally among the flows that have work, and within a flow equally among its queues.
- * Timers and messages of other members never pass through here, so they wait for one slice at most.
+ * Shares the event loop's time: equally among the flows that have work, and within a flow equally among its queues. A
+ * flow is a principal, or else an address, so a client with 100 connections gets no more time than a client with one.
+ * Timers and messages of other members never pass through here, so queued work delays them by about `QUEUED_MS` at
+ * most.
  */
 export class Scheduler {
   readonly #loop: EventLoop;
@@ -70,7 +72,10 @@ export class Scheduler {
     return this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
   }
 
-  /** For a moment, all work of the queue waits for its turns, and rests if the member is short of CPU. */
+  /**
+   * Call this after expensive work, such as a step of a long list. For its next `HEAVY_SLICES` time slices, the queue
+   * runs nothing directly, and rests if the member is short of CPU.
+   */
   markAsHeavy(queue: ScheduledQueue): void {
     queue.heavySlices = HEAVY_SLICES;
   }
@@ -80,7 +85,7 @@ export class Scheduler {
     this.#anticipatedMs += ms;
   }
 
-  /** Runs `task` when it is the queue's time slice, after the queue's earlier tasks. Never synchronously. */
+  /** Runs `task` in a time slice of the queue, after its earlier tasks. Never synchronously. */
   defer(queue: ScheduledQueue, task: () => void): void {
     if (this.#untilMs === null) this.#beginTurn();
     if (queue.tasks.push(task) === 1 && queue !== this.#running) this.#enqueue(queue);

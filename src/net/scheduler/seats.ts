@@ -12,18 +12,19 @@ export type Withdraw = () => boolean;
 type Seated = (leave: Leave) => void;
 
 /**
- * Bounds how much of one kind of work runs at once. Flows take turns for a free seat, and so do the task queues of a
- * flow. If there are several seats, no flow gets all of them, and unauthenticated clients get one.
+ * Bounds how much of one kind of work runs at once, such as expensive reads. Free seats go round-robin to the flows
+ * that wait, and within a flow to its task queues. If there are several seats, no flow gets all of them, and all
+ * unauthenticated clients together get one.
  */
 export class Seats {
   readonly #size: number;
   readonly #maxWaiting: number;
   readonly #taken = new Set<{ readonly taskQueue: TaskQueue; readonly flow: string }>();
-  /** Both maps are in the order of the next turns. */
+  /** The waiting requests, by flow and then by task queue. Both maps are in round-robin order. */
   readonly #waiting = new Map<string, Map<TaskQueue, Set<Seated>>>();
   readonly #shares = new Shares();
 
-  /** Beyond a flow's share of `maxWaiting`, only its task queues that have none waiting may add one. */
+  /** Once a flow has used its share of `maxWaiting`, each of its task queues may still have one request waiting. */
   constructor(size: number, maxWaiting: number) {
     this.#size = size;
     this.#maxWaiting = maxWaiting;

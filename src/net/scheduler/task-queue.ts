@@ -3,7 +3,7 @@ import { addressFlow } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 import { type ScheduledQueue, type Flow, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
 
-/** A request up to this size takes so little time to parse that it need not wait for a turn. */
+/** A request up to this size takes so little time to parse that it need not wait for the scheduler. */
 export const SMALL_REQUEST_BYTES = 4 * 1024;
 
 const taskQueues = new WeakMap<Socket, TaskQueue>();
@@ -17,10 +17,13 @@ export function taskQueueOf(stream: Socket): TaskQueue {
   return taskQueue;
 }
 
-/** The way into the scheduler for one connection, or for one kind of the member's own work. */
+/**
+ * The tasks of one connection, or of one kind of the member's own work, such as watches. The scheduler runs them in
+ * order, in time slices that count toward the queue's flow.
+ */
 export class TaskQueue implements ScheduledQueue {
   flow: string;
-  /** Its first flow. For a connection, that is the client's address. */
+  /** The flow in which this queue began. For a connection, that is the client's address. */
   readonly origin: string;
   readonly tasks: (() => void)[] = [];
   usedMs = 0;
@@ -40,13 +43,16 @@ export class TaskQueue implements ScheduledQueue {
     return this.#connection.destroyed;
   }
 
-  /** From now on, the task queue shares its time with the other task queues of this principal. */
+  /** Moves this queue to the flow of `principal`, where it shares time with that principal's other connections. */
   identify(principal: string): void {
     this.flow = principal;
     this.#isIdentified = true;
   }
 
-  /** The client lacks the required credentials. This changes nothing if it has shown some on this connection. */
+  /**
+   * Moves this queue to the low-priority flow `UNAUTHENTICATED`, because a request lacked the required credentials.
+   * Does nothing if an earlier request on this connection authenticated.
+   */
   markAsUnauthenticated(): void {
     if (!this.#isIdentified) this.flow = UNAUTHENTICATED;
   }

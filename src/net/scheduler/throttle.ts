@@ -2,9 +2,12 @@ import { performance } from "node:perf_hooks";
 
 /** The share of its time that a member may spend waiting for a CPU before heavy work has to rest. */
 const WAITING_SHARE = 1 / 20;
-/** This much waiting is forgiven at once, and no more is remembered. It also hides the ticks of the CPU clock. */
+/**
+ * The cap on `#excessMs`, in both directions. A short wait for the CPU thus causes no rest, and a long one is soon
+ * forgotten. It also hides the coarse resolution of the CPU clock.
+ */
 const TOLERANCE_MS = 20;
-/** Heavy work gets one slice after each rest, so it never stops. */
+/** The longest rest. Heavy work runs for one turn of the event loop after each rest, so it never starves. */
 export const MAX_REST_MS = 24;
 /** A cluster that has not been written to for this long is idle. */
 const IDLE_AFTER_MS = 1_000;
@@ -16,8 +19,9 @@ export interface CpuMeter {
 }
 
 /**
- * Decides when heavy work rests. Short turns are not enough if the member shares its cores or has a CPU limit: a busy
- * process then waits for the kernel in each step of a commit, while an idle one runs as soon as a message arrives.
+ * Decides when heavy work rests. Short time slices are not enough if the member shares its cores or has a CPU limit: a
+ * busy process then waits for the kernel in each step of a commit, while an idle one runs as soon as a message
+ * arrives.
  */
 export class Throttle {
   readonly #revisions = new Set<() => number>();
@@ -31,13 +35,19 @@ export class Throttle {
     this.#meter = meter;
   }
 
-  /** Protects the writes of a store, which raise its `revision`. Returns the function that ends this. */
+  /**
+   * Registers a store whose writes heavy work must not slow down. A rising `revision` shows that the store takes
+   * writes. Returns a function that unregisters it.
+   */
   protect(revision: () => number): () => void {
     this.#revisions.add(revision);
     return () => void this.#revisions.delete(revision);
   }
 
-  /** Call it after a slice with heavy work. It is 0 while the member gets the CPU that it wants, or nobody writes. */
+  /**
+   * How long heavy work must rest now. Call this after heavy work has run. It returns 0 while the member gets all the
+   * CPU time that it wants, or nobody writes.
+   */
   restMs(): number {
     const last = this.#last;
     const now = { nowMs: this.#meter.nowMs(), waitedMs: this.#meter.waitedMs(), revision: 0 };

@@ -35,9 +35,9 @@ export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; read
 export interface RuleLimits {
   /** The principal cannot make the keys under the prefix larger than this. Each key counts with 64 bytes more. */
   readonly maxBytes?: number;
-  /** Its leases in the cluster. */
+  /** How many leases the principal may hold in the cluster. */
   readonly maxLeases?: number;
-  /** Its watches on one member. */
+  /** How many watches the principal may have open on one member. */
   readonly maxWatches?: number;
 }
 

@@ -8,7 +8,10 @@ import { type AccessFile, sha256 } from "./access-file.ts";
 import type { Principal, ServiceAccount } from "./principal.ts";
 
 const MAX_TOKEN_CHARS = LIMITS.tokenBytes.value;
-/** Members check tokens offline, so a deleted ServiceAccount keeps its access until its token expires. */
+/**
+ * The longest lifetime that a token may have. It is limited because members check tokens offline, so a deleted
+ * ServiceAccount keeps its access until its token expires.
+ */
 const MAX_LIFETIME_S = 24 * 60 * 60;
 /** How far the issuer's clock may be ahead of this member's. */
 const CLOCK_TOLERANCE_S = 60;
@@ -100,7 +103,8 @@ export class Authenticator {
     const [, namespace, name] = /^system:serviceaccount:([^:/]+):([^:/]+)$/.exec(sub) ?? [];
     if (namespace === undefined || name === undefined) throw refused("its subject is not a ServiceAccount");
     if (![aud].flat().some((one) => this.#isAudience(one, namespace))) throw this.#explain({ claim: "aud" });
-    // A pod's default token lasts a year, but its wrong audience is the reason that helps its user.
+    // Check the lifetime after the audience. A pod's default token fails both checks, and the wrong audience is the
+    // more helpful error.
     if (exp - Math.min(iat, this.#nowMs() / 1000 + CLOCK_TOLERANCE_S) > MAX_LIFETIME_S)
       throw refused("it is valid for more than 24 hours");
     const keyId = protectedHeader.kid;

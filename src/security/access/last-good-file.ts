@@ -59,7 +59,7 @@ export class LastGoodFile<T> {
     if (!found.isFile() || found.size > this.#maxBytes)
       throw new Error(`${this.#name} must be a file of at most ${this.#maxBytes / 1024} KiB.`);
     const bytes = await readFile(path);
-    // Decoding would replace the other bytes, so a prefix would name other keys.
+    // Decoding would replace invalid bytes with U+FFFD, so a rule's prefix would cover other keys than intended.
     if (this.#name.endsWith(".json") && !isUtf8(bytes)) throw new Error(`${this.#name} is not UTF-8.`);
     return bytes.toString();
   }

@@ -103,7 +103,10 @@ export class SecurityFiles {
     return this.access === null && !this.#ca.existed ? null : `${TLS_FILE} is missing.`;
   }
 
-  /** An expired certificate is better than none, because clients can then report what is wrong. */
+  /**
+   * Parses `tls.pem`. An expired certificate never replaces one in use, but is accepted if there is no other, because
+   * clients can then report what is wrong.
+   */
   #parseTls(text: string): Certificate {
     const certificate = parseCertificate(text);
     const problem = validityProblem(certificate);
@@ -127,7 +130,10 @@ function parseCertificate(text: string): Certificate {
   return { pair, startMs: validFromDate.getTime(), expiresMs: validToDate.getTime() };
 }
 
-/** OpenSSL loads other key types too, but then fails every handshake. That would break the links between members. */
+/**
+ * Whether TLS 1.3 can use this key. OpenSSL loads other key types too, but then fails every handshake, which would
+ * break the links between members.
+ */
 function worksWithTls13({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean {
   if (type === "rsa") return (details?.modulusLength ?? 0) >= 2048;
   return type === "ed25519" || CURVES.includes(details?.namedCurve);

@@ -4,7 +4,7 @@ import { readTlsFiles, type TlsFiles } from "./tls-settings.ts";
 
 /** A unit of time. */
 const YEAR_MS = 365 * 24 * 3_600_000;
-/** etcd has one year. But a renewal would lock out every client that has a copy of the certificate. */
+/** The certificate's lifetime. etcd's default is one year, but a renewal locks out every client that trusts a copy. */
 const DEFAULT_YEARS = 100;
 
 /**

@@ -7,7 +7,8 @@ const PEM_LIST = /(?<=-----BEGIN (?:X509 )?CRL-----)[^-]*(?=-----END (?:X509 )?C
 /**
  * The serial numbers in one list in DER, or in any number of lists in PEM. Throws if the file is damaged.
  *
- * Node cannot list them. `@peculiar/x509` needs seconds for a few thousand, which would cost a leader its place.
+ * Node cannot list them. `@peculiar/x509` needs seconds for a few thousand, which would block a leader until it loses
+ * its leadership.
  */
 export function revokedSerials(file: Buffer): Set<bigint> {
   const text = file.toString("latin1");

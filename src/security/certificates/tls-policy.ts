@@ -1,7 +1,7 @@
 import { getCiphers } from "node:tls";
 import { badRequest } from "../../base/input/checks.ts";
 
-/** The values are written as for etcd. */
+/** The values of etcd's `--cipher-suites`, `--tls-min-version` and `--tls-max-version`. */
 export interface TlsPolicyOptions {
   /** The standard names of the allowed cipher suites, separated by commas. */
   readonly cipherSuites?: string;
@@ -21,10 +21,10 @@ export interface TlsPolicy {
 
 /** As in Go, a list of suites does not restrict TLS 1.3. */
 const TLS13_SUITES = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
-/** Old lists still name these. OpenSSL no longer has them, so they are never offered. */
+/** RC4 and 3DES suites. Old configurations still list them, but OpenSSL lacks them, so they are never offered. */
 const BROKEN_SUITE = /^TLS_(RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/;
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+/** Translates etcd's TLS options for `node:tls`. Throws `SYNOD_ERR_BAD_REQUEST` if they are invalid. */
 export function tlsPolicy({ cipherSuites, tlsMinVersion, tlsMaxVersion }: TlsPolicyOptions): TlsPolicy {
   const minVersion = versionOf(tlsMinVersion || "TLS1.2");
   const maxVersion = versionOf(tlsMaxVersion || "TLS1.3");

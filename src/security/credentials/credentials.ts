@@ -26,7 +26,7 @@ export interface KeyCredentials {
  */
 export type Credentials = string | TokenCredentials | KeyCredentials;
 
-/** Members, the controller and administrators use the cluster key instead. */
+/** A client's `Credentials`, or the ring of cluster keys that members, the controller and administrators use. */
 export type AnyCredentials = Credentials | { readonly keys: KeyRing };
 
 let processDefault: AnyCredentials | undefined;

@@ -46,7 +46,7 @@ async function dialWithToken(url: URL, credentials: string | TokenCredentials, s
   return { socket, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
 }
 
-/** Both sides prove that they hold the key. */
+/** Connects with TLS, and then both sides prove that they hold the cluster key. The certificate is not checked. */
 async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal, handshake: AbortSignal): Promise<Socket> {
   let socket: Socket | undefined;
   try {
@@ -73,7 +73,7 @@ async function exchangeProofs(socket: Socket, url: URL, keys: KeyRing, signal: A
   return false;
 }
 
-/** A successful response to a proof has no body, so the next request can use the connection after this. */
+/** Reads the headers of the response to a key proof. A success has no body, so the connection is then ready for use. */
 async function readHead(socket: Socket, signal: AbortSignal): Promise<string> {
   let head = "";
   for await (const [bytes] of on(socket, "data", { signal, close: ["close"] })) {

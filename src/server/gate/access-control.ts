@@ -12,13 +12,13 @@ import type { CertifiedKey } from "../../security/certificates/pem.ts";
  */
 export type Need = "client" | "backup" | "archiver" | "clusterKey";
 
-/** The sender of a request, once it is admitted. */
+/** A client that the gate has admitted, with what it may do. */
 export interface AdmittedClient {
   /** The member, limited to this client's permissions. */
   readonly service: Service;
-  /** Clients with the same principal share their turns and their memory. Null if the client has none. */
+  /** The name of its principal, such as `token:billing`. Null if the client has not authenticated. */
   readonly principalName: string | null;
-  /** Its principal, or else its address. Shares, load and watches count under this name. */
+  /** The client's principal, or else its address. Shares, load and watches count under this name. */
   readonly flow: string;
   /** Throws a `SynodError` unless the client has this permission. `action` names the request in the log. */
   require(need: Need, action: string): void;
@@ -31,7 +31,10 @@ export interface AdmittedClient {
   onRevoked(end: () => void): () => void;
 }
 
-/** The controller and the members have the cluster key. They must get through, however many clients fill a pool. */
+/**
+ * Whether a client is exempt from the shares of connections and streams. Holders of the cluster key are, because the
+ * controller and the members must get through however many clients there are.
+ */
 export function needsNoShare({ principalName }: AdmittedClient): boolean {
   return principalName === "clusterKey";
 }

@@ -13,7 +13,10 @@ export interface AuditOutput {
   readonly metrics: { refused(reason: RefusalReason): void; servedPlain(): void };
 }
 
-/** Each reason has its own budget, so that anonymous clients cannot drown out the refusals of known clients. */
+/**
+ * How many refusals are logged each second. Each `RefusalReason` has its own budget, so that unauthenticated clients
+ * cannot drown out the refusals of known clients.
+ */
 const LINES_PER_SECOND = 10;
 /** A recurring request is logged once in this many seconds. Beyond this many clients, each request is. */
 const RECURRING = { seconds: 600, clients: 100 };

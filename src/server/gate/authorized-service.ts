@@ -39,7 +39,10 @@ import type { Archiving } from "../../api/archiving.ts";
 export interface Authority extends Omit<AdmittedClient, "service" | "principalName"> {
   /** The permissions at this moment. */
   readonly permissions: Permissions;
-  /** How often the client has lost a permission. Its earlier watches get no more keys, although they end later. */
+  /**
+   * How often the client has lost a permission. A watch that began at a lower count delivers no more changes, because
+   * closing all watches can take a while.
+   */
   readonly revocations: number;
   /** The name under which this client owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
@@ -83,13 +86,16 @@ export class AuthorizedService implements Service {
     });
   }
 
-  /** Puts the client and its limits before a command, unless they cannot affect it. */
+  /**
+   * Prefixes a command with its owner: the client's name and the limits of its access rules. The prefix is left out if
+   * it cannot affect the command.
+   */
   #owned(command: Uint8Array): Uint8Array {
     const { scope, flow, permissions } = this.#client;
     const { write, maxLeases, quotas } = permissions;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.openSession || hasIdempotencyKey(command);
-    // The leader lets the transactions of different owners take turns.
+    // A transaction always names its owner, because the leader shares its capacity for expensive writes among owners.
     const needsOwner =
       creates || traits === COMMANDS.grantLease || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
     const name = scope ?? (creates && isAddressFlow(flow) ? flow : null);
@@ -149,7 +155,7 @@ export class AuthorizedService implements Service {
     return { from: watch.from, position: () => watch.position(), resume: () => watch.resume(), close };
   }
 
-  /** Events are about members and leaders. They contain no keys. */
+  /** Every admitted client may follow the events, because they are about members and leaders, and contain no keys. */
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
     const stop = this.#service.events(listener, afterId);
     const forget = this.#client.onRevoked(stop);
@@ -184,7 +190,7 @@ export class AuthorizedService implements Service {
     const { auth } = backup.keyspace;
     const seesUsers = auth.enabled || client.permissions.backup || client.permissions.write.isAll;
     const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };
-    // The bytes also contain the access rules.
+    // Leave out the raw bytes of the backup, because they also contain the access rules.
     return { ...backup, keyspace, bytes: [], checkMemory };
   }
 

@@ -103,7 +103,7 @@ export class Gate implements AccessControl {
     return this.#sharedClient({ kind: "commonName", name });
   }
 
-  /** Only for a port that serves nobody without a login. */
+  /** A client with access to all keys. Use it only on an etcd port that requires a login, and checks roles itself. */
   forEtcdUser(): AdmittedClient {
     return this.#sharedClient({ kind: "etcdUser" });
   }
@@ -196,7 +196,10 @@ export class Gate implements AccessControl {
   }
 }
 
-/** Refuses a repeated header: Node keeps the first one, and a proxy may have checked the other. */
+/**
+ * The bearer token of a request. A repeated `Authorization` header is refused, because Node keeps the first one and a
+ * proxy may have checked the other.
+ */
 function tokenOf({ headersDistinct }: IncomingMessage): string {
   const [header = "", second] = headersDistinct["authorization"] ?? [];
   if (second === undefined && /^bearer /i.test(header)) return header.slice("bearer ".length);

@@ -35,7 +35,7 @@ export class KeySet {
   }
 }
 
-/** UTF-8 has no byte 0xff, so the range of a prefix always has an end. */
+/** Whether `range` lies within `allowed`, the range of a prefix. That always has an end, because UTF-8 has no 0xff. */
 function isInside(range: KeyRange, allowed: KeyRange): boolean {
   if (isOneKey(range)) return includesKey(allowed, range.start);
   if (isToTheEnd(range)) return false;

@@ -22,7 +22,10 @@ export class Policy {
     this.#keys = keys;
   }
 
-  /** The principal may have been authenticated under an earlier policy. */
+  /**
+   * The permissions of a principal. Its token or key is checked again, because it may have authenticated under an
+   * earlier policy.
+   */
   permissionsOf(principal: Principal): Permissions {
     if (principal.kind === "clusterKey")
       return this.#keys?.fingerprints.includes(principal.fingerprint) === true

@@ -3,7 +3,7 @@ import { LIMITS } from "../../base/limits.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 
 const MAX_LISTED = LIMITS.listedWatches.value;
-/** Longer bounds are cut off, so that a list stays below 1 MiB. */
+/** The start and end keys of a listed watch are cut off at this length, so that the list stays below 1 MiB. */
 const MAX_BOUND_BYTES = 1_024;
 
 /** The open watches of each client on one member. */

@@ -10,7 +10,7 @@ const MIN_VERSION = "TLSv1.3";
 
 /** The rules of a port that serves nothing without TLS. */
 export interface RequiredTls {
-  /** Makes the next handshake. The object is replaced whenever the certificates change. */
+  /** The TLS server for the next handshake. The object is replaced whenever the certificates change. */
   server(): TlsServer;
   /** Why this caller may not use the port, or null if it may. */
   refusalOf(secure: TLSSocket): Promise<string | null>;

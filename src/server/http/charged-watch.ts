@@ -5,11 +5,11 @@ import type { Account } from "../../net/memory-accounting/accounting.ts";
 import type { Service } from "../../api/service.ts";
 
 /**
- * A watch on a range of its own, with its entry in the index.
+ * The memory of a watch that shares its range with no other, including its entry in the index of ranges.
  * test/net/memory-accounting/watch-cost.process.long.test.ts measures it.
  */
 const WATCH_BYTES = 3_840;
-/** The watch has its keys, the name of its group has them too, and the index may need the key after them. */
+/** A watch's start and end keys are stored up to three times: in the watch, in its group's name, and in the index. */
 const COPIES_OF_KEYS = 3;
 
 /** Like `Service.watch`, and `account` pays until the watch ends. Throws `SYNOD_ERR_BUSY` if there is no room. */

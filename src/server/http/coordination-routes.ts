@@ -131,7 +131,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
   }),
 ];
 
-/** An async function would keep the objects of the transaction alive while the write waits. */
+/** Not `async`, because an async function would keep the parsed transaction in memory while the write waits. */
 function runTransaction(
   service: Service,
   { guard, transaction }: CheckedTransaction,

@@ -1,7 +1,7 @@
 import { about, mapped, textLike } from "../../base/input/checks.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES } from "../../store/limits.ts";
 
-/** HTTP would drop a space at either end. */
+/** An idempotency key is printable ASCII. It cannot begin or end with a space, because HTTP would drop that. */
 const PATTERN = new RegExp(`^[!-~]([ -~]{0,${MAX_IDEMPOTENCY_KEY_BYTES - 2}}[!-~])?$`);
 
 /** Whether a header can carry this idempotency key. */

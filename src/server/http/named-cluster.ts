@@ -7,12 +7,14 @@ import { badRequest, type Check, described } from "../../base/input/checks.ts";
 import { isClusterId } from "../../paxos/ids.ts";
 
 /** A position in a list or in the history, and the cluster that it came from. */
-export interface Marked<Position> {
+export interface WithClusterId<Position> {
   readonly position: Position;
   readonly cluster: string | null;
 }
 
-/** Why a member of the cluster `own` must refuse this request; null if it need not. */
+/**
+ * The error for a request whose `Synod-Cluster` header is invalid or names a cluster other than `own`, or else null.
+ */
 export function refuseCluster({ headers }: IncomingMessage, own: string | null): SynodError | null {
   const named = headers[CLUSTER_HEADER] as string | undefined;
   if (named === undefined) return null;
@@ -31,7 +33,7 @@ export function withClusterId(position: string | number, cluster: string | null)
 }
 
 /** Reads the output of `withClusterId`. `pattern` describes the text that `check` accepts. */
-export function marked<Position>(pattern: string, check: Check<Position>): Check<Marked<Position>> {
+export function readWithClusterId<Position>(pattern: string, check: Check<Position>): Check<WithClusterId<Position>> {
   return described({ type: "string", pattern: `^${pattern}(\\.[0-9a-f]{32})?$` }, (value, path) => {
     const [, position = value, cluster = null] = /^([^.]*)\.([0-9a-f]{32})$/.exec(value as string) ?? [];
     return { position: check(position, path), cluster };
@@ -39,7 +41,10 @@ export function marked<Position>(pattern: string, check: Check<Position>): Check
 }
 
 /** Throws `SYNOD_ERR_OTHER_CLUSTER` if the position came from another cluster. */
-export function positionIn<Position>(service: Service, given: Marked<Position> | undefined): Position | undefined {
+export function positionIn<Position>(
+  service: Service,
+  given: WithClusterId<Position> | undefined,
+): Position | undefined {
   const refusal = otherCluster(given?.cluster ?? null, service.identity().cluster);
   if (refusal !== null) throw refusal;
   return given?.position;

@@ -4,7 +4,7 @@ import { keyOf } from "../../api/bytes.ts";
 import { decodeBase64 } from "../../base/input/base64.ts";
 import { about, type Check, described, integer, mapped, oneOf, text, wrong } from "../../base/input/checks.ts";
 import { MAX_KEY_BYTES } from "../../store/limits.ts";
-import { marked } from "./named-cluster.ts";
+import { readWithClusterId } from "./named-cluster.ts";
 
 const DECIMAL = /^(0|[1-9][0-9]{0,15})$/;
 
@@ -24,7 +24,7 @@ export const flag = described(
 // A watch keeps these bytes, so they must not share Buffer's pool.
 export const anyBytes = mapped(text, (bytes): Uint8Array => new Uint8Array(Buffer.from(bytes, "latin1")));
 
-/** Text in another encoding would silently match nothing. */
+/** Accepts only UTF-8, because a key or prefix in another encoding, such as Latin-1, would silently match nothing. */
 export const utf8Bytes = mapped(anyBytes, (bytes, path) => {
   if (isUtf8(bytes)) return bytes;
   throw wrong(`The ${path}`, "must be percent-encoded UTF-8. For binary keys, use a transaction or the client");
@@ -34,7 +34,7 @@ export function keyIn(bytes: Check<Uint8Array>): Check<Uint8Array> {
   return described({ ...bytes.schema, minLength: 1, maxLength: MAX_KEY_BYTES }, mapped(bytes, keyOf));
 }
 
-export const pageCursor = marked("[A-Za-z0-9_-]{2,}", (value, path): Uint8Array => {
+export const pageCursor = readWithClusterId("[A-Za-z0-9_-]{2,}", (value, path): Uint8Array => {
   const bytes = decodeBase64(value as string, "base64url");
   if (bytes === null || bytes.length === 0) throw wrong(path, "must be the cursor from an earlier response");
   return bytes;

@@ -2,10 +2,16 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyRequest } from "fastify";
 import { badRequest } from "../../base/input/checks.ts";
 
-/** Node keeps the first of each and drops the others, or joins them into a value that the client never sent. */
+/**
+ * Headers that must not be repeated, because Node would keep only the first, or join them into a value that the client
+ * never sent.
+ */
 const SINGLE_HEADERS = ["authorization", "host", "idempotency-key"];
 
-/** Each of these asks for a condition, a part or a lease. Ignoring it would write what the client did not ask for. */
+/**
+ * Headers that a write must not have. Each asks for a condition, a partial write or a lease, so ignoring it would write
+ * what the client did not ask for.
+ */
 const UNSUPPORTED_HEADERS = [
   "if-match",
   "if-none-match",

@@ -97,7 +97,10 @@ export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void 
   }
 }
 
-/** Runs right before the handler, because a member can join a cluster while the body arrives. */
+/**
+ * Names this member's cluster in the response, and refuses a request that is meant for another cluster. It runs right
+ * before the handler, because a member can join a cluster while the body arrives.
+ */
 function nameCluster({ raw, client }: FastifyRequest, reply: FastifyReply): void {
   const { cluster } = client.service.identity();
   if (cluster !== null) void reply.header(CLUSTER_HEADER, cluster);
@@ -124,9 +127,9 @@ function parametersOf(
 function bodyOf({ body: check, bodyIsOptional }: Route, request: FastifyRequest): unknown {
   if (check === undefined) return undefined;
   const { body } = request;
-  // The memory accounting counts only the text. Its objects are far larger, so they must not live as long as the request.
+  // Drop the parsed body early, because only its text is charged to the account, and its objects are far larger.
   request.body = undefined;
-  // An unset variable gives an empty body, and an empty transaction would succeed.
+  // `curl --data "$UNSET"` sends an empty body. Taken as `{}`, that would be an empty transaction, which succeeds.
   if (body === undefined && !bodyIsOptional) throw badRequest("This request needs a JSON body.");
   return check(body === undefined ? {} : body, "");
 }

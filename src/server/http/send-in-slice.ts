@@ -7,7 +7,10 @@ import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { sendError } from "./http-errors.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 
-/** Answers in the time slice of the read. After a promise, the scheduler would not see the time that the JSON takes. */
+/**
+ * Runs a read, and responds in the same time slice. It takes a callback, because after an `await` the scheduler would
+ * not see the time that encoding the JSON takes.
+ */
 export function sendRead<T extends Query["type"]>(
   reply: FastifyReply,
   query: Query & { readonly type: T },

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import { about, badRequest, integerFrom } from "../../base/input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../../store/key-range.ts";
 import { checkRange } from "../../store/transactions/check.ts";
-import { marked, positionIn } from "./named-cluster.ts";
+import { readWithClusterId, positionIn } from "./named-cluster.ts";
 import { changes } from "./openapi/key-responses.ts";
 import { decimal, flag, keyIn, utf8Bytes } from "./parameters.ts";
 import { type Given, type Route, route } from "./routes.ts";
@@ -16,7 +16,7 @@ const QUERY = {
   previous: about("Whether a change has the previous record. Default: true.", flag),
 };
 const RESUME_HEADER = {
-  "Last-Event-ID": about("Resumes after the event with this id.", marked("(0|[1-9][0-9]{0,15})", decimal())),
+  "Last-Event-ID": about("Resumes after the event with this id.", readWithClusterId("(0|[1-9][0-9]{0,15})", decimal())),
 };
 const STREAM = {
   description: "One document for each revision, without end. If the member ends the watch, the last one is an error.",

@@ -14,7 +14,10 @@ import { refuseSocket } from "./http-errors.ts";
 import { handshakeHeaders, refuseCluster } from "./named-cluster.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
-/** How long a member that stops waits for its clients to move. One that needs longer only pauses for the rest. */
+/**
+ * How long a stopping member waits for its clients to move to other members. A slower client only sees a pause until it
+ * has reconnected.
+ */
 const MOVE_MS = 500;
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
 /** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */

@@ -7,7 +7,7 @@ import type { MemberMetrics } from "./metrics.ts";
 /** During a flood, log at most one line per interval. */
 const QUIET_MS = 10_000;
 
-/** The lines have no numbers, because options can raise some of the limits. */
+/** The log message for each limit. It does not give the limit's value, because options can raise some of them. */
 const MESSAGES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     Object.entries(LIMITS).map(([name, { what }]) => [
@@ -18,7 +18,10 @@ const MESSAGES: Readonly<Record<string, string>> = {
   ...OTHER_LIMITS,
 };
 
-/** Tells whose work is running in a shared thread. Timers and promises inherit it from the code that made them. */
+/**
+ * Tells which member's work is running, if several members share a thread. Timers and promises inherit it from the code
+ * that made them.
+ */
 const owner = new AsyncLocalStorage<LimitReports>();
 
 /** Counts how often a limit is reached, and logs it: the first time, and then at most every ten seconds. */

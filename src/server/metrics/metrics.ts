@@ -32,7 +32,7 @@ const OUTCOMES: readonly ProposalOutcome[] = [
   "unknown",
 ];
 
-/** These series exist from the start. Each other limit gets one when it is first reached. */
+/** The limits whose series exist from the start, at 0. Any other limit gets its series when it is first reached. */
 const CLIENT_LIMITS: readonly LimitName[] = ["connections", "memory", "files"];
 
 const ELECTION_MESSAGES: readonly MessageType[] = ["prepare", "promise", "reject"];
@@ -48,10 +48,16 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
   "diverged",
 ];
 
-/** prom-client cannot stop the observers behind these, so all members of a thread share one set. */
+/**
+ * The metrics of the Node.js process. All members of a thread share them, because prom-client cannot stop the observers
+ * that collect them.
+ */
 const PROCESS_METRICS = new Registry();
 
-/** prom-client would wake the process 100 times a second to sample the event loop. A member's ticks show the same. */
+/**
+ * Collects prom-client's default metrics, but not its samples of event loop lag. Those would wake the process 100 times
+ * a second, and a member's own ticks show the same.
+ */
 function collectProcessMetrics(): void {
   collectDefaultMetrics({ register: PROCESS_METRICS, eventLoopMonitoringPrecision: 3_600_000 });
   for (const { name } of PROCESS_METRICS.getMetricsAsArray())

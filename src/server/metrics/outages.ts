@@ -4,7 +4,10 @@ import type { PaxosEvent } from "../../paxos/interface.ts";
 
 /** A member reports this many past outages, because several elections can lie between two scrapes. */
 const KEPT = 8;
-/** A member vouches for this many elections to come. When all pods stop, the last handovers reach no scrape. */
+/**
+ * For this many future elections, a member reports the earliest time at which their outage can start. One is not
+ * enough, because when all pods stop, Prometheus scrapes none of the last leadership transfers.
+ */
 const AHEAD = 4;
 /** `look` runs at least this often, unless the process stands still. */
 const LOOK_MS = 1_000;
@@ -26,8 +29,9 @@ type Observed = Pick<Member, "problem" | "knowsLatestElection"> & {
 };
 
 /**
- * Dead members measure nothing. So each member reports what it knows about the two ends of an outage, and a query joins
- * the reports. After a restart, the log has the start of the outage. If the cluster was idle, Prometheus has it.
+ * Measures the periods without a working leader. No member can do that alone, because it may be down during the outage.
+ * So each member reports what it knows about the start and the end, and a Prometheus query joins the reports. After a
+ * restart, the start comes from the log, or from an earlier scrape if the cluster was idle.
  */
 export class Outages {
   readonly #member: Observed;

@@ -29,7 +29,8 @@ function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   const result = yield* steps;
   const bytes = answerBytes(result);
   const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
-  // A range has taken its steps while it scanned. The other lists are made at once.
+  // A range query has already yielded while it scanned. Lists of leases or of a lease's keys are built in one step, so
+  // the memory of their objects counts here too.
   const heldBytes = result.type === "range" ? bytes : bytes + items * ITEM_OBJECT_BYTES;
   if (items > 1 || result.more) for (let left = heldBytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
   if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.taskQueue);

@@ -50,7 +50,10 @@ export class ArchiveService implements Archiving {
     return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#table.usersSlot, watermarks, rules };
   }
 
-  /** If two reports about one archive race, one has no effect. Archivers repeat theirs. */
+  /**
+   * Stores an archiver's progress in the replicated state. If two reports about one archive race, one has no effect,
+   * which is harmless because archivers repeat their reports.
+   */
   async report(report: ArchiveReport | null): Promise<{ leaderMs: number }> {
     await this.#ask((done) => this.#member.read(done));
     const old = this.#table.watermarks.find(({ name }) => name === report?.name);
@@ -78,7 +81,7 @@ export class ArchiveService implements Archiving {
     return watermark;
   }
 
-  /** Has no fields while this member's state may be an old one. */
+  /** The archive fields of the status. They are left out while this member's state may be stale. */
   status(): Pick<Status, "archive" | "archives"> {
     if (this.#member.status.refusal !== null) return {};
     const archives = this.#table.watermarks.map((watermark) => this.#statusOf(watermark));
@@ -123,7 +126,7 @@ export class ArchiveService implements Archiving {
   }
 }
 
-/** A fault counts for more than any delay, and a warning for less. */
+/** Ranks archives, so that the status shows the worst first. An error outranks any delay, and a warning breaks ties. */
 function severityOf({ error, choose, revision, unarchivedMs, warning }: ArchiveStatus): number {
   return (error || choose || revision === null ? 2 ** 48 : 0) + unarchivedMs + (warning ? 0.5 : 0);
 }

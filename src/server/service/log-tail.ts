@@ -8,7 +8,7 @@ import type { Position } from "../../store/position.ts";
 /** A page ends once it has reached one of these sizes (rule 26, bounded work). */
 const PAGE = { bytes: 3 * 1024 * 1024, entries: 8_192 };
 const STEP = { bytes: 1024 * 1024, entries: 1_024 };
-/** The memory accounting counts a page only once it is complete, so few may be in the making. */
+/** How many pages may be read at once. It is small, because a page's memory is charged only once it is complete. */
 const MAX_READS = 2;
 
 type Read = Pick<LogPage, "outcome" | "to" | "entries">;

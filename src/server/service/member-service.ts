@@ -163,7 +163,10 @@ export class MemberService<M extends Member = Member> implements Service {
     return this.#member?.status.fence ?? this.#fence;
   }
 
-  /** The alarm about a fork. A member that keeps one side raises it for as long as it has that directory. */
+  /**
+   * The members whose logs have forked. A member that is fenced for its own forked log reports itself for as long as it
+   * has that data directory.
+   */
   get forks(): readonly Fork[] {
     return this.fence?.kind === "forked" ? [this.#storage.identity] : (this.#member?.forks ?? []);
   }
@@ -176,7 +179,7 @@ export class MemberService<M extends Member = Member> implements Service {
       const command = encodeEngineCommand({ type: "setForkAlarm", fork, raised: false });
       await this.ask((done) => member.writes.submit(command, done));
     }
-    // The caller's next look at this member must show the change.
+    // Wait until this member has applied the change, so that the client's next request for its status shows it.
     await this.ask((done) => member.read(done));
     return forks;
   }
@@ -203,7 +206,10 @@ export class MemberService<M extends Member = Member> implements Service {
     return Promise.race([this.#bootstrap, pause(LIMITS.writeWaitMs.value, undefined, { ref: false })]);
   }
 
-  /** A record can arrive while the process still starts. Only one of the two may create the member. */
+  /**
+   * Runs `step` after all earlier ones. A bootstrap request can arrive while `beginIfBootstrapped` runs, and only one
+   * of the two may create the member.
+   */
   #serially(step: () => Promise<void>): Promise<void> {
     const done = this.#bootstrap.then(step);
     this.#bootstrap = done.catch(() => {});
@@ -449,7 +455,10 @@ export class MemberService<M extends Member = Member> implements Service {
     });
   }
 
-  /** A member that was fenced at its start has read only its bootstrap record. The cluster may have changed since. */
+  /**
+   * The members that this one knows of. If it was fenced at its start, they are read from its data directory, because
+   * it has loaded only its bootstrap record, and the cluster may have changed since.
+   */
   async #knownMembers(): Promise<readonly MemberInfo[]> {
     const { fileSystem, directory } = this.parts.files;
     if (this.#member === null)
