@@ -7,7 +7,7 @@ import { NODE_FLAGS } from "../../src/server/process/size-heap.ts";
 import { CI_SUITES, files } from "../../tools/suites/table.ts";
 import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 
-// `npm run check mutants`. See docs/contributing/mutants.md.
+// `npm run check mutants`. See docs/contributing/tests.md#mutants.
 
 const ROOT = resolve(import.meta.dirname, "../..");
 /** The directories that get mutants, and the tests near each. CI runs all of these tests. */

@@ -113,14 +113,14 @@ function addPlanOptions(command: Command): void {
 /** The command that replays a seed with these overrides. */
 export function replayCommand(seed: number, overrides: PlanOverrides): string {
   const { lifetimes, faultPhaseMs, perSecond, longValueBytes, unhealedPartition, without, ...rest } = overrides;
-const { latencyProfile, livenessFault, ...sameName } = rest;
+  const { latencyProfile, livenessFault, ...sameName } = rest;
   const flags = defined({
     ...sameName,
     "fault-phase": faultPhaseMs === undefined ? undefined : faultPhaseMs / MS,
     rate: perSecond,
     "long-value": longValueBytes,
-"latency-profile": latencyProfile,
-"liveness-fault": livenessFault,
+    "latency-profile": latencyProfile,
+    "liveness-fault": livenessFault,
     unhealed: unhealedPartition,
     without: without === undefined || without.length === 0 ? undefined : without.join(),
   });

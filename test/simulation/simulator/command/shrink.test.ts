@@ -42,7 +42,7 @@ it("prints a command that parses back to the same overrides", () => {
     perSecond: 20,
     longValueBytes: 100_000,
     latencyProfile: "rtt=0/110+at=5,sync=250",
-livenessFault: "hungDisk",
+    livenessFault: "hungDisk",
     unhealedPartition: "hub",
     without: ["kill", "network"],
   };
