@@ -45,7 +45,7 @@ export interface MemberObserver<R extends Result = Result> {
   repaired?(): void;
   /** A peer answered a ping. */
   roundTrip?(peer: MemberId, seconds: number): void;
-  /** The member stopped voting and serving. With `mayPass`, a restart loses nothing and may mend it. */
+  /** The member stopped voting and serving. With `mayPass`, a restart loses nothing and may clear the fence. */
   fenced(fence: Fence, mayPass: boolean): void;
   /** The state of an application's state machine has diverged. With `staysOut`, only a restart can repair it. */
   diverged?(error: SynodError, staysOut: boolean): void;

@@ -13,7 +13,7 @@ const MAX_CLASS_WEIGHT = 4 * FULL_WEIGHT;
 
 export interface PacedWrite {
   readonly command: Uint8Array;
-  /** The latest estimate; see `weightOf`. */
+  /** The latest estimate of the write's cost; see `ReplicatedState.weigh`. */
   weight: number;
   /** See `flowOf`. It matters only if the write has a weight. */
   flow: string;
