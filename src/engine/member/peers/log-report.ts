@@ -37,7 +37,7 @@ const MAX_REPORT_BYTES = 32 * 1024;
 export interface LogReport extends LogOutline {
   /** The sender's name. An alarm needs it even after the sender was removed. */
   readonly name: string;
-  /** With `ReplicatedState.logChecksum`. */
+  /** The last applied slot of the sender, with its `ReplicatedState.logChecksum`. */
   readonly applied: Checkpoint;
   readonly votes: readonly Vote[];
   readonly boots: readonly Boot[];
