@@ -13,8 +13,8 @@ import { Thrift } from "./thrift.ts";
 
 const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
 /**
- * The most slots between two heartbeats. It exists because members report their progress only in replies to heartbeats,
- * and would otherwise seem to lag.
+ * A thrifty leader sends a heartbeat after this many chosen slots, because members report their progress only in
+ * replies to heartbeats, and would otherwise seem to lag.
  */
 const MAX_SLOTS_PER_HEARTBEAT = bound("slotsPerHeartbeat", 100);
 
