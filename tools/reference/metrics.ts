@@ -16,7 +16,7 @@ database beside its WAL.`;
 const SECTIONS = [
   {
     title: "Is the cluster serving?",
-    names: /^(works|ready|health|configuration|reachable|fenced|forked)/,
+    names: /^(live|ready|health|configuration|reachable|fenced|forked)/,
     note: "[Health](./health.md) lists the reasons why a member is not ready.",
   },
   {
