@@ -9,7 +9,7 @@ body:
     id: happened
     attributes:
       label: What happened, and what did you expect?
-      description: If data is lost or damaged, keep a copy of the data directory of each member.
+      description: If data is lost or corrupt, keep a copy of the data directory of each member.
     validations: { required: true }
   - type: textarea
     id: steps

@@ -31,7 +31,7 @@ export function recoverCommand(): Command {
     .summary("create a new cluster from one stopped member, after a quorum was lost for good")
     .description(
       "create a new cluster from the data directory of one stopped member, or from the best volume of a PaxosCluster\n\n" +
-        "Use this only after a quorum was lost for good. The directory may be fenced or damaged. Recent writes may be lost: the command lists what is at risk and asks first.",
+        "Use this only after a quorum was lost for good. The directory may be fenced or corrupt. Recent writes may be lost: the command lists what is at risk and asks first.",
     )
     .requiredOption("--data <dir>", "data directory of the member with the highest applied slot")
     .option(

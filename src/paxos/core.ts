@@ -520,7 +520,7 @@ export class PaxosCore {
   }
 
   /**
-   * Records that repeat every entry above `slot`, for the repair of a damaged WAL. Null while some of these entries are
+   * Records that repeat every entry above `slot`, for the repair of a corrupt WAL. Null while some of these entries are
    * only on disk, or have not been handed to the disk yet.
    */
   recordsAbove(slot: Slot): WalRecord[] | null {

@@ -96,7 +96,7 @@ describe("requests", () => {
     );
   });
 
-  it("decode or fail with a clear error after any damage to a message", () => {
+  it("decode or fail with a clear error after any corruption of a message", () => {
     fc.assert(
       fc.property(request, fc.nat(), fc.nat(255), fc.nat(), (item, at, byte, length) => {
         const writer = new ByteWriter();
@@ -133,7 +133,7 @@ describe("replies", () => {
     );
   });
 
-  it("decode or fail with a clear error after any damage to a message", () => {
+  it("decode or fail with a clear error after any corruption of a message", () => {
     fc.assert(
       fc.property(reply, fc.nat(), fc.nat(255), (item, at, byte) => {
         const writer = new ByteWriter();

@@ -91,7 +91,7 @@ test("changes can be sent without the previous records", () => {
   expect(decode(writer.finish(), readReply)).toMatchObject({ batch: { changes: [{ revision: 3, previous: null }] } });
 });
 
-test("a damaged message is decoded or refused with a clear error", () => {
+test("a corrupt message is decoded or refused with a clear error", () => {
   const messages = fc.oneof(
     request.map((item) => ({ message: encodeRequest(item), read: readRequest })),
     reply.map((item) => ({ message: encodeReply(item), read: readReply })),

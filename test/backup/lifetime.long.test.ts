@@ -33,7 +33,7 @@ const EVENTS: Weights = {
   addArchiver: 3,
   setClock: 3,
   forgetLog: 2,
-  damage: 2,
+  corrupt: 2,
   choose: 2,
   archivingDrill: 2,
   restoreAnyPoint: 2,

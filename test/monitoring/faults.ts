@@ -135,7 +135,7 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
   "DiskFailing/c": {
     "a disk hangs": [unready("c", "diskStalled"), LAG, ONE_SHORT, degraded("MemberFailing")],
     "a log is corrupt": [fenced("corrupt"), ONE_SHORT, degraded("MemberFailing")],
-    "a running member finds damage": [on("c", { synod_disk_damage_total: "0 1x90" })],
+    "a running member finds corruption": [on("c", { synod_disk_corruptions_total: "0 1x90" })],
   },
   "MemberDown/c": {
     "a node is lost": [LOST_NODE],

@@ -7,7 +7,7 @@ import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "./shown-dashboard.ts";
-import { damageLog } from "../process/damage.ts";
+import { corruptLog } from "../process/corruption.ts";
 
 const PROMETHEUS = findTool("prometheus");
 
@@ -147,11 +147,11 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   const leaders = await elections.overTime("Leader");
   expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);
 
-  // A damaged WAL: the member runs and reports why it does not vote, but has no connections.
+  // A corrupt WAL: the member runs and reports why it does not vote, but has no connections.
   const { name: leader } = await cluster.leader();
   const [broken = ""] = cluster.names.filter((name) => name !== leader);
   await cluster.kill(broken);
-  await damageLog(cluster.dataDir(broken));
+  await corruptLog(cluster.dataDir(broken));
   await cluster.start(broken);
   await untilFiring(prometheus, [`SynodDiskFailing/${broken}`]);
   const fenced = (await prometheus.firing()).find(({ name }) => name === "SynodDiskFailing");

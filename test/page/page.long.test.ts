@@ -403,7 +403,7 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     }
   });
 
-  it("a link works where the page is open already, and a damaged one opens the overview", async () => {
+  it("a link works where the page is open already, and a corrupt one opens the overview", async () => {
     const { page } = await open(linkTo(FIRST), LAPTOP);
     await page.evaluate("location.hash = '#/lessons/07-a-duel'");
     await page.getByRole("heading", { name: "A duel" }).waitFor();

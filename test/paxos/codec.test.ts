@@ -95,8 +95,8 @@ it("refuses the same bytes when it only checks a value as when it decodes it", (
     fc.property(anyValue, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.boolean(), (value, at, flip, cut) => {
       const bytes = encodeValue(value).slice();
       bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ flip;
-      const damaged = cut ? bytes.subarray(0, at % bytes.length) : bytes;
-      expect(refuses(() => checkValue(damaged))).toBe(refuses(() => decodeValue(damaged)));
+      const corrupt = cut ? bytes.subarray(0, at % bytes.length) : bytes;
+      expect(refuses(() => checkValue(corrupt))).toBe(refuses(() => decodeValue(corrupt)));
     }),
     { numRuns: 2_000 },
   );

@@ -6,7 +6,7 @@ import type { Status } from "../../src/api/types.ts";
 import { LogOutput } from "../../src/server/process/log-output.ts";
 import { startNode } from "../../src/etcd/process/start-node.ts";
 import { until, withCluster } from "../harness/process/cluster.ts";
-import { filesOf, type Place, spread, flipBit } from "./damage.ts";
+import { filesOf, type Place, spread, flipBit } from "./corruption.ts";
 import { call, put } from "../harness/process/http.ts";
 
 const KEYS = 20;

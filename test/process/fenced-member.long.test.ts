@@ -1,17 +1,17 @@
 import { expect, it } from "vitest";
 import { until, withCluster } from "../harness/process/cluster.ts";
 import { call, get, put } from "../harness/process/http.ts";
-import { damageLog } from "./damage.ts";
+import { corruptLog } from "./corruption.ts";
 import { synod, withNewMembers } from "../harness/process/separate-members.ts";
 
-it("a member with a damaged WAL is fenced, the others keep working, and `synod member replace` replaces it", () =>
+it("a member with a corrupt WAL is fenced, the others keep working, and `synod member replace` replaces it", () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>
     withNewMembers(cluster, ["x1"], async (newMember) => {
       const { name: leader, url } = await cluster.leader();
       const [broken = "", other = ""] = cluster.names.filter((name) => name !== leader);
       expect((await put(url, "k", "before")).status).toBe(200);
       await cluster.kill(broken);
-      await damageLog(cluster.dataDir(broken));
+      await corruptLog(cluster.dataDir(broken));
       await cluster.start(broken);
       expect(await cluster.status(broken)).toMatchObject({
         role: "fenced",

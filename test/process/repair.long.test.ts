@@ -2,7 +2,7 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { until, withCluster } from "../harness/process/cluster.ts";
-import { flipBit } from "./damage.ts";
+import { flipBit } from "./corruption.ts";
 import { call, get, put } from "../harness/process/http.ts";
 import { synod } from "../harness/process/separate-members.ts";
 
@@ -43,11 +43,11 @@ it("a lone member finds that its log is deleted, and writes it again", () =>
 
 it("`synod recover` salvages a fenced directory, says what is missing and keeps the old files", () =>
   withCluster({ nodes: 1, disk: "real" }, async (cluster) => {
-    const keys = ["before", "damaged", "after"];
+    const keys = ["before", "corrupt", "after"];
     for (const key of keys) expect((await put(cluster.node("n1").url, key, "v")).status).toBe(200);
     await cluster.kill("n1");
     const [directory, file] = [cluster.dataDir("n1"), "wal/0000000001.wal"];
-    await flipBit(directory, { file, at: (await readFile(join(directory, file))).indexOf("damaged") });
+    await flipBit(directory, { file, at: (await readFile(join(directory, file))).indexOf("corrupt") });
     const old = await readFile(join(directory, file));
     await cluster.start("n1");
     const { role, id } = await cluster.status("n1");

@@ -132,7 +132,7 @@ describe("restoring", () => {
     expect(() => restore(Uint8Array.from([...bytes, 0]))).toThrow(DecodeError);
   });
 
-  test("throws only DecodeError for damaged snapshots", () => {
+  test("throws only DecodeError for corrupt snapshots", () => {
     expect(() => new StateRestorer(STORE).push(new Uint8Array(4).fill(0xff))).toThrow("above the limit");
     expect(() => new StateRestorer(STORE).push(new Uint8Array(8))).toThrow(DecodeError);
     const bytes = bytesOfSnapshot(filled(10).state.snapshot());

@@ -1,7 +1,7 @@
 import type { Patch } from "./plant.ts";
 
 // Some checks of the simulator repeat a rule word for word, so a bug that breaks only this rule would trip them at
-// once. Such a bug includes a patch from here that disables the check. Then it has to be found by the damage that it
+// once. Such a bug includes a patch from here that disables the check. Then it has to be found by the harm that it
 // does.
 
 /**

@@ -246,7 +246,7 @@ export const DURABILITY: readonly Plant[] = [
   {
     name: "torn-batch-is-corrupt",
     rule: "14",
-    mistake: "If a power cut leaves only the later sectors of a batch, the batch counts as damaged.",
+    mistake: "If a power cut leaves only the later sectors of a batch, the batch counts as corrupt.",
     patches: [
       {
         file: "engine/storage/recovery/unwritten-space.ts",

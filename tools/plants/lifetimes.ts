@@ -5,7 +5,7 @@ const GUARD = "engine/member/forks/fork-guard.ts";
 const STATE = "store/store-state.ts";
 const INHERIT = "this.#tables.leases.inherit(this.logTimeMs, nowMs);";
 
-/** Bootstrap, damage and repair. These bugs run in the simulation of a lifetime. */
+/** Bootstrap, corruption and repair. These bugs run in the simulation of a lifetime. */
 export const LIFETIMES: readonly Plant[] = [
   {
     name: "single-member-does-not-listen",
@@ -127,13 +127,13 @@ export const LIFETIMES: readonly Plant[] = [
     ],
   },
   {
-    name: "damage-fences-a-running-member",
+    name: "corruption-fences-a-running-member",
     rule: "14",
-    mistake: "A member that finds a damaged file gives up its vote, although its memory is intact.",
+    mistake: "A member that finds a corrupt file gives up its vote, although its memory is intact.",
     patches: [
       {
         file: "engine/member/disk/repair.ts",
-        replace: "parts.observer.damaged?.(error);",
+        replace: "parts.observer.corrupt?.(error);",
         by: 'this.#status.enterFence({ kind: "corrupt", reason: error.message });',
       },
     ],

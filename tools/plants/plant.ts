@@ -10,7 +10,7 @@ export interface Patch {
 
 /**
  * A planted bug: what an author who forgot one rule of the protocol might have written. Assertions that would stop the
- * member at once are removed as well, so that the checkers have to find the damage itself.
+ * member at once are removed as well, so that the checkers have to find the harm itself.
  */
 export interface Plant {
   readonly name: string;

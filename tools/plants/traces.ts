@@ -227,7 +227,7 @@ export const TRACES: readonly Trace[] = [
     plants: ["torn-batch-is-corrupt"],
   },
   { rule: "14", trace: "The end of a log is zeroed after a clean stop.", plants: ["sync-watermark-is-ignored"] },
-  { rule: "14", trace: "A bit flips in a file of a running member.", plants: ["damage-fences-a-running-member"] },
+  { rule: "14", trace: "A bit flips in a file of a running member.", plants: ["corruption-fences-a-running-member"] },
   { rule: "15", trace: "A sync fails, and the member carries on.", plants: ["failed-sync-is-ignored"] },
   {
     rule: "15",

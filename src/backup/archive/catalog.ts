@@ -4,7 +4,7 @@ import { asSentence, type SynodError } from "../../base/errors/synod-error.ts";
 import { readFactsOnly } from "../files/backup-reader.ts";
 import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
 import { type ContiguousRange, findContradiction, splitIntoRanges } from "./contiguous-range.ts";
-import { DAMAGED, orDamage } from "./damage.ts";
+import { CORRUPT, orCorruption } from "./corruption.ts";
 import {
   type TimelineId,
   byEnd,
@@ -23,11 +23,11 @@ const PARALLEL_DELETES = 16;
 export interface Timeline extends TimelineId {
   /** The value for `--cluster`. It includes the timeline if the cluster has several. */
   readonly id: string;
-  /** All of its files by slot, and the last one. They include the damaged ones, so that no restore ends early. */
+  /** All of its files by slot, and the last one. They include the corrupt ones, so that no restore ends early. */
   readonly files: readonly ArchiveFile[];
   readonly end: ArchiveFile;
-  /** A message for each file that is known to be damaged, by its name. */
-  readonly damage: ReadonlyMap<string, string>;
+  /** A message for each file that is known to be corrupt, by its name. */
+  readonly corruption: ReadonlyMap<string, string>;
   /** The other files. */
   readonly ranges: readonly ContiguousRange[];
   /** The header of its newest full backup that has an intact one. Null if there is none, or with `unreadable`. */
@@ -83,7 +83,7 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
     for (const [timelineNumber, files] of byNumber) {
       const id = byNumber.size > 1 ? idOf({ cluster, timelineNumber }) : cluster;
       const found = await examine(store, files, listing);
-      const ranges = splitIntoRanges(files.filter(({ name }) => !found.damage.has(name)));
+      const ranges = splitIntoRanges(files.filter(({ name }) => !found.corruption.has(name)));
       timelines.push({ id, cluster, timelineNumber, files, end: files.at(-1) as ArchiveFile, ranges, ...found });
     }
   }
@@ -117,24 +117,24 @@ function filesIn(listing: Listing): ArchiveFile[] {
 }
 
 async function examine(store: BackupStore, files: readonly ArchiveFile[], listing: Listing) {
-  const damage = new Map<string, string>();
+  const corruption = new Map<string, string>();
   for (const { name, bytes } of files) {
     if (listing.get(name) !== bytes)
-      damage.set(name, `${store.locate(name)} is damaged: it has ${listing.get(name)} bytes instead of ${bytes}.`);
-    else if (listing.has(name + DAMAGED)) damage.set(name, `${store.locate(name)} is marked as damaged.`);
+      corruption.set(name, `${store.locate(name)} is corrupt: it has ${listing.get(name)} bytes instead of ${bytes}.`);
+    else if (listing.has(name + CORRUPT)) corruption.set(name, `${store.locate(name)} is marked as corrupt.`);
   }
   for (const backup of files.filter(isBackup).reverse()) {
     try {
-      const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
-      if (typeof facts !== "string") return { facts, damage };
-      damage.set(backup.name, facts);
+      const facts = await orCorruption(store, backup, store.read(backup.name, readFactsOnly));
+      if (typeof facts !== "string") return { facts, corruption };
+      corruption.set(backup.name, facts);
     } catch (error) {
       if (!isUnreadable(error)) throw error;
       // An older header is no substitute, because its access rules may include a revoked permission.
-      return { facts: null, damage, unreadable: error as SynodError };
+      return { facts: null, corruption, unreadable: error as SynodError };
     }
   }
-  return { facts: null, damage };
+  return { facts: null, corruption };
 }
 
 /** The header of a timeline, for a caller that cannot do without it. Throws the store's error if it is unreadable. */
@@ -159,11 +159,11 @@ export function intactFiles({ ranges }: Timeline): ArchiveFile[] {
   return ranges.flatMap(({ files }) => files);
 }
 
-/** One message for each file that is known to be damaged, missing or contradicted without a replay. */
-export function problemsOf({ id, ranges, damage }: Timeline): string[] {
+/** One message for each file that is known to be corrupt, missing or contradicted without a replay. */
+export function problemsOf({ id, ranges, corruption }: Timeline): string[] {
   const contradiction = findContradiction(ranges)?.map(({ name }) => name);
   return [
-    ...damage.values(),
+    ...corruption.values(),
     ...ranges.flatMap(({ missing }) => (missing === null ? [] : [`The archive lacks ${missing} of cluster ${id}.`])),
     ...(contradiction === undefined ? [] : [`${contradiction.join(" contradicts ")}.`]),
   ];
@@ -172,11 +172,11 @@ export function problemsOf({ id, ranges, damage }: Timeline): string[] {
 /** Deletes files in no order, with their marks. */
 export async function removeFiles(
   store: BackupStore,
-  { damage }: Timeline,
+  { corruption }: Timeline,
   files: readonly ArchiveFile[],
 ): Promise<void> {
   const remove = async ({ name }: ArchiveFile): Promise<void> => {
-    if (damage.has(name)) await store.remove(name + DAMAGED);
+    if (corruption.has(name)) await store.remove(name + CORRUPT);
     await store.remove(name);
   };
   for (let at = 0; at < files.length; at += PARALLEL_DELETES)

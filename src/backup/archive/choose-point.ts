@@ -4,7 +4,7 @@ import type { BackupStore } from "../files/backup-store.ts";
 import { type Catalog, requireFacts, type Timeline, intactFiles, problemsOf } from "./catalog.ts";
 import type { ContiguousRange } from "./contiguous-range.ts";
 import { chooseTimeline, noRestorePoint } from "./choose-timeline.ts";
-import { orDamage } from "./damage.ts";
+import { orCorruption } from "./corruption.ts";
 import { idOf, isSegment, type ArchiveFile, timeOf } from "./archive-file.ts";
 import { loggedAt, readSegment } from "./log-segment.ts";
 
@@ -126,8 +126,8 @@ async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number):
 async function momentsIn(store: BackupStore, file: ArchiveFile, timeMs: number): Promise<Moment[]> {
   if (!isSegment(file) || timeMs < file.earliestMs || timeMs > file.latestMs) return [file];
   const read = readSegment(store, file);
-  // At the very end of a damaged segment, a full backup may have the same time.
-  const entries = await (timeMs === file.latestMs ? orDamage(store, file, read) : read);
+  // At the very end of a corrupt segment, a full backup may have the same time.
+  const entries = await (timeMs === file.latestMs ? orCorruption(store, file, read) : read);
   if (typeof entries === "string") return [{ ...file, latestMs: file.earliestMs }];
   return entries.map((each) => ({ slot: each.slot, revision: each.revision, latestMs: loggedAt(each) }));
 }

@@ -2,7 +2,7 @@ import type { LogEntry } from "../../api/archiving.ts";
 import type { Position } from "../../store/position.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { type Timeline, intactFiles, removeFiles } from "./catalog.ts";
-import { markDamaged, orDamage } from "./damage.ts";
+import { markCorrupt, orCorruption } from "./corruption.ts";
 import { byBeginning, isBackup, isSegment, logBytesOf, type ArchiveFile } from "./archive-file.ts";
 import { addSegment, prefetch } from "./log-segment.ts";
 
@@ -21,7 +21,7 @@ interface Batch {
 }
 
 /**
- * Replaces runs of small segments with one each. Marks the parts that are damaged or contradict each other. Throws any
+ * Replaces runs of small segments with one each. Marks the parts that are corrupt or contradict each other. Throws any
  * error from the store.
  *
  * A part is deleted only for a file that was read from the store, and covers strictly more. So no two archivers can
@@ -34,7 +34,7 @@ export async function mergeSegments(store: BackupStore, timeline: Timeline): Pro
     // The leftovers of an earlier merge come first. So an archiver that may not delete adds no copy after copy.
     const wider = parts.find((part, at) => coversMore(part, parts[at + 1] ?? part));
     const whole = wider ?? (await addMerged(store, { ...batch, parts }));
-    if (whole === null || timeline.damage.has(whole.name)) continue;
+    if (whole === null || timeline.corruption.has(whole.name)) continue;
     const covered = parts.filter((part) => coversMore(whole, part));
     const entries = await readTogether(store, [whole]);
     if (entries !== null && (await agree(store, whole, entries, covered))) await removeFiles(store, timeline, covered);
@@ -83,8 +83,8 @@ async function readTogether(store: BackupStore, parts: readonly ArchiveFile[]): 
   const all: LogEntry[] = [];
   let last: ArchiveFile | undefined;
   for (const { file, read } of prefetch(store, parts)) {
-    const entries = await orDamage(store, file, read);
-    if (typeof entries === "string") return markDamaged(store, file).then(() => null);
+    const entries = await orCorruption(store, file, read);
+    if (typeof entries === "string") return markCorrupt(store, file).then(() => null);
     if (last && file.afterSlot < last.slot && !(await agree(store, file, entries, [last]))) return null;
     for (const entry of entries) if (entry.slot > (last?.slot ?? 0)) all.push(entry);
     last = file;
@@ -101,6 +101,6 @@ async function agree(
 ) {
   const checksums = new Map(entries.map(({ slot, checksum }) => [slot, checksum]));
   const other = others.find(({ slot, checksum }) => checksums.get(slot) !== checksum);
-  if (other !== undefined) for (const file of [own, other]) await markDamaged(store, file);
+  if (other !== undefined) for (const file of [own, other]) await markCorrupt(store, file);
   return other === undefined;
 }

@@ -1,7 +1,7 @@
 import { isUnreadable } from "../files/backup-store.ts";
 import { type Catalog, type Timeline, intactFiles, removeFiles } from "./catalog.ts";
 import { standingOf } from "./choose-timeline.ts";
-import { isIntact } from "./damage.ts";
+import { isIntact } from "./corruption.ts";
 import { isBackup, isSegment, type ArchiveFile } from "./archive-file.ts";
 
 export interface Retention {

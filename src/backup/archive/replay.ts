@@ -8,7 +8,7 @@ import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { type Catalog, timelineOf, intactFiles, relisting } from "./catalog.ts";
 import { rangeWith, type ChosenPoint } from "./choose-point.ts";
-import { orDamage } from "./damage.ts";
+import { orCorruption } from "./corruption.ts";
 import { byBeginning, idOf, isBackup, isSegment, type ArchiveFile, requireOwnName, timeOf } from "./archive-file.ts";
 import { commandsOf, prefetch } from "./log-segment.ts";
 
@@ -17,14 +17,14 @@ const RECLAIM_STEPS = 1_024;
 const MAX_BASES = 2;
 
 /**
- * Reads a full backup, and applies the log after it. A damaged file is only a warning if the point does not need it.
+ * Reads a full backup, and applies the log after it. A corrupt file is only a warning if the point does not need it.
  * Throws `SYNOD_ERR_BAD_BACKUP`, `SYNOD_ERR_VERSION`, and any error from the store.
  */
 export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narrator): Promise<ReadBackup> {
   const { store } = catalog;
   const { timeline, revision, rules, leastSlot, lastSlot } = goal;
   const { state, facts } = await readBase(store, goal, narrator);
-  const damage = new Set<string>();
+  const corruption = new Set<string>();
   await narrator.progress("replaying the log", (report) =>
     // It goes on from the state that it has. A new beginning could lose the race with each next merge.
     relisting(catalog, async (current) => {
@@ -33,8 +33,8 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
       const log = files.filter((file) => isSegment(file) && file.afterSlot < lastSlot).sort(byBeginning);
       for (const { file, read } of prefetch(store, log)) {
         if (file.afterSlot > state.slot) return;
-        const entries = await orDamage(store, file, read);
-        if (typeof entries === "string") damage.add(entries);
+        const entries = await orCorruption(store, file, read);
+        if (typeof entries === "string") corruption.add(entries);
         else if (apply(state, file, entries, goal, ends) === "done") return;
         report(`${state.revision - facts.revision} of ${revision - facts.revision} revisions`);
       }
@@ -42,9 +42,9 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
   );
   if (state.revision < revision || state.slot < leastSlot)
     throw failed(
-      `${[...damage].join(" ") || "A segment is gone."} The archive can restore revision ${state.revision}.`,
+      `${[...corruption].join(" ") || "A segment is gone."} The archive can restore revision ${state.revision}.`,
     );
-  for (const message of damage) narrator.warn(`${message} The restore does not need it.`);
+  for (const message of corruption) narrator.warn(`${message} The restore does not need it.`);
   const { slot, checksum, counts, loggedAtMs } = state;
   const takenAt = loggedAtMs === 0 ? facts.takenAt : timeOf({ latestMs: loggedAtMs });
   return {
@@ -71,16 +71,16 @@ async function readBase(
 ): Promise<ReadBackup> {
   const { files = [] } = rangeWith(timeline, { slot: lastSlot }) ?? {};
   const bases = files.filter((file) => isBackup(file) && file.slot <= lastSlot && file.revision <= revision);
-  const damage: string[] = [];
+  const corruption: string[] = [];
   for (const base of bases.slice(-MAX_BASES).reverse()) {
-    const backup = await orDamage(store, base, readStored(store, base.name, narrator));
+    const backup = await orCorruption(store, base, readStored(store, base.name, narrator));
     if (typeof backup !== "string") {
-      for (const message of damage) narrator.warn(`${message} An older backup and the log replace it.`);
+      for (const message of corruption) narrator.warn(`${message} An older backup and the log replace it.`);
       return backup;
     }
-    damage.push(backup);
+    corruption.push(backup);
   }
-  throw failed(damage.join(" "));
+  throw failed(corruption.join(" "));
 }
 
 /** After each entry, the state must be the one that a member had, and that of all files which end at its slot. */

@@ -16,7 +16,7 @@ import {
   unreadableIn,
 } from "../archive/catalog.ts";
 import { standingOf } from "../archive/choose-timeline.ts";
-import { Scrubber } from "../archive/damage.ts";
+import { Scrubber } from "../archive/corruption.ts";
 import { mergeSegments } from "../archive/merge-segments.ts";
 import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";

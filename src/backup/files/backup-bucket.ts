@@ -180,7 +180,7 @@ function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3
 interface Measured {
   readonly bytes: number;
   readonly sha256: string;
-  /** Lets the server reject a damaged upload. Buckets with Object Lock require it. */
+  /** Lets the server reject a corrupt upload. Buckets with Object Lock require it. */
   readonly md5: string;
 }
 

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { isDamage } from "../../engine/storage/errors.ts";
+import { isCorruption } from "../../engine/storage/errors.ts";
 import {
   BOOTSTRAP_FILE,
   FENCE_FILES,
@@ -31,7 +31,7 @@ export async function requireEmptyDirectory(fileSystem: FileSystem, directory: s
   try {
     if (paths.every(isMemberFile) && !(await hasData(fileSystem, directory, paths))) return;
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
   }
   throw new SynodError(
     "SYNOD_ERR_ALREADY_BOOTSTRAPPED",

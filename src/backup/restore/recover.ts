@@ -20,7 +20,7 @@ import { ownEntry, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { locked } from "./empty-directory.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
-export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence" | "damage" | "walDamaged"> {
+export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence" | "corruption" | "walCorrupt"> {
   readonly member: string;
   readonly cluster: string;
   /** The members of the old configuration that will not be part of the new cluster. */
@@ -59,7 +59,7 @@ export interface Recovered extends NewIds {
 
 /**
  * Turns one member's data directory into a new single-member cluster, with the state in the directory, a new cluster id
- * and a new member id. Returns null if `confirm` refuses. The directory may be fenced or damaged, and its files stay as
+ * and a new member id. Returns null if `confirm` refuses. The directory may be fenced or corrupt, and its files stay as
  * they are.
  *
  * The switch is atomic: no matter when the recovery is interrupted, the directory holds either the old contents or the
@@ -87,7 +87,7 @@ export async function recoverDirectory(options: RecoverOptions): Promise<Recover
  * opened.
  */
 async function prepare(options: RecoverOptions, old: DirectoryContents): Promise<Recovered | null> {
-  const { bootstrap, identity, state, knownChosen, missing, fence, damage, walDamaged } = old;
+  const { bootstrap, identity, state, knownChosen, missing, fence, corruption, walCorrupt } = old;
   const { configuration, slot } = old.handle;
   const self = allMembers(configuration).find(({ id: memberId }) => memberId === identity.id);
   const address = (options.peers && ownEntry(options.peers, identity.name).address) ?? options.address ?? self?.address;
@@ -108,8 +108,8 @@ async function prepare(options: RecoverOptions, old: DirectoryContents): Promise
     knownChosen,
     missing,
     fence,
-    damage,
-    walDamaged,
+    corruption,
+    walCorrupt,
   };
   const answer = await options.confirm(plan);
   if (answer === false) return null;

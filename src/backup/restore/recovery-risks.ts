@@ -6,13 +6,13 @@ export function risksOf({
   knownChosen,
   missing,
   fence,
-  damage,
-  walDamaged,
+  corruption,
+  walCorrupt,
 }: Omit<RecoveryPlan, "member" | "cluster" | "others" | "revision" | "keys" | "archived">): string[] {
   const risks = [`Acknowledged writes after slot ${slot} are lost. This directory cannot tell whether there are any.`];
   if (fence !== null) risks.push(`The directory is fenced (${fence.kind}): ${fence.reason}`);
-  for (const found of damage) if (found !== fence?.reason) risks.push(`The directory is damaged: ${found}`);
-  if (walDamaged)
+  for (const found of corruption) if (found !== fence?.reason) risks.push(`The directory is corrupt: ${found}`);
+  if (walCorrupt)
     risks.push(
       "Only the intact parts of the log are kept. Acknowledged writes in the other parts are lost, and proposals that they had replaced may take effect.",
     );

@@ -14,13 +14,13 @@ const UNCUT = { depth: null, maxArrayLength: null, maxStringLength: null };
 
 /** Includes the writes that the member has only accepted, because they may have been acknowledged. */
 export async function exportDirectory(flags: { data: string; machine?: string; leased?: true }): Promise<void> {
-  const { state, damage, missing } =
+  const { state, corruption, missing } =
     flags.machine === undefined
       ? await readDirectory(new NodeFileSystem(), flags.data, STORE)
       : await readDirectory(new NodeFileSystem(), flags.data, await loadMachine(flags.machine));
   if (state instanceof StoreState) await exportKeys(state, flags.leased === true);
   else await writeOrFail("the export", `${inspect(state.read(whole), UNCUT)}\n`);
-  for (const found of damage) process.stderr.write(`Writes may be missing: ${found}\n`);
+  for (const found of corruption) process.stderr.write(`Writes may be missing: ${found}\n`);
   if (missing.length > 0)
     process.stderr.write(`Writes may be missing: the log lacks ${count(missing.length, "slot")}.\n`);
 }

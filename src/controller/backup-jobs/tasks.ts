@@ -103,8 +103,8 @@ async function read(data: string): Promise<VolumeReport> {
   try {
     await requireMemberData(fileSystem, data);
     const directory = await readDirectory(fileSystem, data, STORE);
-    const { bootstrap, state, handle, missing, knownChosen, fence, damage } = directory;
-    const risks = risksOf({ ...directory, slot: handle.slot, damage: damage.slice(0, MAX_NOTES) });
+    const { bootstrap, state, handle, missing, knownChosen, fence, corruption } = directory;
+    const risks = risksOf({ ...directory, slot: handle.slot, corruption: corruption.slice(0, MAX_NOTES) });
     if (handle.configuration.removed.includes(directory.identity.id))
       risks.push("This member was removed from its cluster, so its data may be very old.");
     return {

@@ -87,7 +87,7 @@ export interface ArchiveStatus {
    * giving this cluster's state.
    */
   readonly choose: string | null;
-  /** A fault that leaves the newest state restorable, such as damage to older points. */
+  /** A fault that leaves the newest state restorable, such as corruption of older points. */
   readonly warning: string | null;
 }
 

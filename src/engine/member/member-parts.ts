@@ -38,10 +38,10 @@ export interface MemberObserver<R extends Result = Result> {
   diskStalled?(stalled: boolean): void;
   /** The state has reached some member's memory quota, or all members have room again. Only the leader reports it. */
   memorySpace?(full: boolean): void;
-  /** The member has reread its whole data directory, and found no damage. */
+  /** The member has reread its whole data directory, and found no corruption. */
   scrubbed?(): void;
-  /** The data directory is damaged. `repaired` follows once the member has rewritten it. */
-  damaged?(error: Error): void;
+  /** The data directory is corrupt. `repaired` follows once the member has rewritten it. */
+  corrupt?(error: Error): void;
   repaired?(): void;
   /** A peer answered a ping. */
   roundTrip?(peer: MemberId, seconds: number): void;

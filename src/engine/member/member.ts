@@ -297,8 +297,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   syncFailed(error: Error & { readonly code?: string }): void {
     // Do not suggest a restart if files are corrupt or missing. A start on corrupt files would fence the member for
     // good, and a start without files would create a new member.
-    const isDamaged = this.#components.repair.hasProof || error.code === "ENOENT";
-    this.#status.enterFence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
+    const isCorrupt = this.#components.repair.hasProof || error.code === "ENOENT";
+    this.#status.enterFence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isCorrupt);
   }
 
   /** Stops this member from voting and serving. Later calls do not change the reason. */

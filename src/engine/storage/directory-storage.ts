@@ -53,7 +53,7 @@ export class DirectoryStorage implements Storage {
   #writing: Promise<void> = Promise.resolve();
   /** The counters of the WAL when the last snapshot was started. */
   #atSnapshot: WalSize;
-  /** Whether the newest snapshot may be damaged, so that one of the same slot may replace it. */
+  /** Whether the newest snapshot may be corrupt, so that one of the same slot may replace it. */
   #snapshotSuspect = false;
   #closed: Promise<void> | null = null;
 

@@ -26,20 +26,21 @@ export function isNoSpace(error: unknown): boolean {
 }
 
 /** ext4 and XFS report their own failed checks as EBADMSG (74) and EUCLEAN (117). Node has no names for them. */
-const DAMAGE_CODE = /^(SYNOD_ERR_CORRUPT|ENOENT|EIO|ENODATA|EILSEQ|EBADMSG|UNKNOWN|Unknown system error -(74|117))$/;
+const CORRUPTION_CODE =
+  /^(SYNOD_ERR_CORRUPT|ENOENT|EIO|ENODATA|EILSEQ|EBADMSG|UNKNOWN|Unknown system error -(74|117))$/;
 
-/** Whether a read failed because the data is wrong, gone or unreadable. A missing permission is no damage. */
-export function isDamage(error: unknown): error is Error {
-  return error instanceof Error && "code" in error && DAMAGE_CODE.test(String(error.code));
+/** Whether a read failed because the data is wrong, gone or unreadable. A missing permission is not corruption. */
+export function isCorruption(error: unknown): error is Error {
+  return error instanceof Error && "code" in error && CORRUPTION_CODE.test(String(error.code));
 }
 
 /**
- * Repeats `read` while it reports damage, because a disk may return wrong bytes once for an intact file (rule 14,
+ * Repeats `read` while it reports corruption, because a disk may return wrong bytes once for an intact file (rule 14,
  * corrupt disk). `read` must check what it reads, and change nothing.
  */
 export function reread<T>(read: () => Promise<T>, attempts = 3): Promise<T> {
   return read().catch((error: unknown) => {
-    if (attempts === 1 || !isDamage(error)) throw error;
+    if (attempts === 1 || !isCorruption(error)) throw error;
     return reread(read, attempts - 1);
   });
 }

@@ -67,7 +67,7 @@ const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, endMarkerAfterMs: 50, ti
  * - `SYNOD_ERR_DIRECTORY_LOCKED` while another process uses the directory
  * - `SYNOD_ERR_VERSION` when the directory has another format, or a state version that this release does not know
  * - `SYNOD_ERR_OTHER_MACHINE` when the directory holds the data of another state machine
- * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged in every read, and `SYNOD_ERR_FENCED` on every later
+ * - `SYNOD_ERR_CORRUPT` when data that was once durable is corrupt in every read, and `SYNOD_ERR_FENCED` on every later
  *   attempt
  * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a WAL segment
  * - `SYNOD_ERR_DISK` for all other disk errors
@@ -87,7 +87,7 @@ export async function openStorage(open: OpenStorage): Promise<Storage> {
   }
 }
 
-/** A member with damaged data never votes again, even if the next start reads valid data (rule 14, corrupt disk). */
+/** A member with corrupt data never votes again, even if the next start reads valid data (rule 14, corrupt disk). */
 async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>): Promise<Storage> {
   const { fileSystem, directory } = open;
   try {
@@ -103,7 +103,7 @@ async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>):
     return await openLocked(open, unlock);
   } catch (error) {
     const fence = fenceOf(error);
-    // If the fence cannot be written, the next start finds the damage again.
+    // If the fence cannot be written, the next start finds the corruption again.
     if (fence !== null) await saveFence(fileSystem, directory, fence).catch(() => {});
     throw error;
   }

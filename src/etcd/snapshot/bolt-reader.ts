@@ -24,7 +24,7 @@ export interface ByteSource {
   read(position: number, length: number): Buffer;
 }
 
-/** Reads a bbolt file. It holds one node for each level of a tree. Throws `DecodeError` if the file is damaged. */
+/** Reads a bbolt file. It holds one node for each level of a tree. Throws `DecodeError` if the file is corrupt. */
 export class BoltReader {
   readonly #source: ByteSource;
   readonly #pageBytes: number;
@@ -89,7 +89,7 @@ export class BoltReader {
     const first = this.#source.read(page * this.#pageBytes, this.#pageBytes);
     const pages = 1 + first.readUInt32LE(NODE.furtherPages);
     if (u64(first, NODE.page) !== page || page + pages > this.#pages || pages * this.#pageBytes > MAX_NODE_BYTES)
-      throw new DecodeError(`page ${page} is damaged`);
+      throw new DecodeError(`page ${page} is corrupt`);
     return pages === 1 ? first : this.#source.read(page * this.#pageBytes, pages * this.#pageBytes);
   }
 }
@@ -105,7 +105,7 @@ function readMeta(source: ByteSource, position: number): Buffer {
   if (position + META.end > source.size) throw new DecodeError("it is too short");
   const meta = source.read(position, META.end);
   if (meta.readUInt32LE(META.magic) !== MAGIC) throw new DecodeError("it is not a bbolt database");
-  if (meta.readBigUInt64LE(META.checksum) !== metaChecksum(meta)) throw new DecodeError("its header is damaged");
+  if (meta.readBigUInt64LE(META.checksum) !== metaChecksum(meta)) throw new DecodeError("its header is corrupt");
   if (meta.readUInt32LE(META.version) !== FORMAT_VERSION || !PAGE_SIZES.includes(meta.readUInt32LE(META.pageBytes)))
     throw new DecodeError("its format is unknown");
   return meta;

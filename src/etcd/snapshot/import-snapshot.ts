@@ -70,7 +70,7 @@ function describe({ keys, auth, hasChecksum }: EtcdSnapshot, { say, warn }: Narr
   say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
   if (!hasChecksum)
     warn(
-      "This file has no checksum, so damaged values go unnoticed. If etcd has run on it, it can also lack " +
+      "This file has no checksum, so corrupt values go unnoticed. If etcd has run on it, it can also lack " +
         "acknowledged writes. Prefer `etcdctl snapshot save`.",
     );
   const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];

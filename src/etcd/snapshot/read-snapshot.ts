@@ -25,7 +25,7 @@ export interface EtcdSnapshot {
   readonly leases: readonly EtcdLease[];
   /** `keys` has them too. */
   readonly auth: UserList;
-  /** False for a copy of a member's `db` file, in which damaged values cannot be detected. */
+  /** False for a copy of a member's `db` file, in which corrupt values cannot be detected. */
   readonly hasChecksum: boolean;
 }
 

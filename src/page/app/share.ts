@@ -27,7 +27,7 @@ export async function toHash({ path, script, isRuleOn, answers, at }: Place): Pr
   return `#/${path}${parts.size === 0 ? "" : "?"}${parts.toString()}`;
 }
 
-/** Reads what `toHash` wrote, and leaves out any part that is damaged. */
+/** Reads what `toHash` wrote, and leaves out any part that is corrupt. */
 export async function fromHash(hash: string): Promise<Place> {
   const [path = "", query] = hash.replace(/^#\/?/, "").split("?");
   const parts = new URLSearchParams(query);

@@ -1,4 +1,4 @@
-// The things on the plate: messages, and the damage to the network.
+// The things on the plate: messages, and the faults of the network.
 import { CENTER, cracksOf, PLATE_RADIUS, type Point, seatAt, through, toward, translate } from "./geometry.ts";
 import { type Cut, type Flight, FLIGHT_MS, type Letter } from "./scene.ts";
 

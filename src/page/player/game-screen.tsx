@@ -104,7 +104,7 @@ function outcomeText({ frames, failure, violation, harm }: Recording, isRuleOff:
   if (isRuleOff && harm !== null)
     return `${harm} ${causeOf(frames.at(-1)?.chosen ?? [])}. Now switch the rule on, and compare.`;
   if (violation === null) return failure && `The script has an error in ${failure.message}.`;
-  if (isRuleOff) return failure && "A member noticed the damage and stopped. Undo, and try another move.";
+  if (isRuleOff) return failure && "A member noticed the conflict and stopped. Undo, and try another move.";
   return `You have found a bug in synod: ${violation}. Please send us the script.`;
 }
 

@@ -68,7 +68,7 @@ export interface Recording {
   readonly failure: ScenarioError | null;
   /** The checker's first finding, if the members broke a guarantee. The script plays on, to show the harm. */
   readonly violation: string | null;
-  /** The damage to the people who want the seat. The recording ends with that command. */
+  /** The harm to the people who want the seat. The recording ends with that command. */
   readonly harm: string | null;
 }
 

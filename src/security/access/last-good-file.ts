@@ -10,7 +10,7 @@ export class LastGoodFile<T> {
   fingerprint: string | null = null;
   /** Why the file on disk is not in use. A file that never existed is not a problem. */
   problem: string | null = null;
-  /** Whether anything ever had the file's name, even something damaged or a dangling link. */
+  /** Whether anything ever had the file's name, even something corrupt or a dangling link. */
   existed = false;
   readonly #name: string;
   readonly #maxBytes: number;

@@ -118,7 +118,7 @@ export class SecurityFiles {
 function parseCertificate(text: string): Certificate {
   const pair = splitPem(text);
   if (pair === null) throw new Error(`${TLS_FILE} must contain a private key and the certificate for that key.`);
-  if (!isIntactBundle(text)) throw new Error(`${TLS_FILE} contains a damaged certificate.`);
+  if (!isIntactBundle(text)) throw new Error(`${TLS_FILE} contains a corrupt certificate.`);
   const { publicKey, validFromDate, validToDate } = new X509Certificate(pair.cert);
   if (!worksWithTls13(publicKey))
     throw new Error(`The key in ${TLS_FILE} must be RSA with 2,048 bits or more, P-256, P-384, P-521 or Ed25519.`);
@@ -146,6 +146,6 @@ function validityProblem({ startMs, expiresMs }: Validity): string | null {
 }
 
 function parseCa(text: string): string {
-  if (!isIntactBundle(text)) throw new Error(`${CA_FILE} contains no certificate, or a damaged one.`);
+  if (!isIntactBundle(text)) throw new Error(`${CA_FILE} contains no certificate, or a corrupt one.`);
   return text;
 }

@@ -32,7 +32,7 @@ export function isIntactBundle(pem: string): boolean {
   return length > 0 && length === pem.split("-----BEGIN CERTIFICATE").length - 1;
 }
 
-/** The certificates in a PEM text, in order. Skips damaged ones. */
+/** The certificates in a PEM text, in order. Skips corrupt ones. */
 export function certificatesIn(pem: string): X509Certificate[] {
   return (pem.match(CERTIFICATE) ?? []).flatMap((block) => {
     try {

@@ -5,7 +5,7 @@ const SEQUENCE = 0x30;
 const PEM_LIST = /(?<=-----BEGIN (?:X509 )?CRL-----)[^-]*(?=-----END (?:X509 )?CRL-----)/g;
 
 /**
- * The serial numbers in one list in DER, or in any number of lists in PEM. Throws if the file is damaged.
+ * The serial numbers in one list in DER, or in any number of lists in PEM. Throws if the file is corrupt.
  *
  * Node cannot list them. `@peculiar/x509` needs seconds for a few thousand, which would block a leader until it loses
  * its leadership.
@@ -38,7 +38,7 @@ interface Value {
 
 function firstIn({ content }: Value, tag: number): Value {
   const [first] = valuesIn(content);
-  if (first?.tag !== tag) throw new Error("a revocation list is damaged");
+  if (first?.tag !== tag) throw new Error("a revocation list is corrupt");
   return first;
 }
 

@@ -25,7 +25,7 @@ async function readKey(path: string): Promise<Key | null> {
     text = await readFile(path, "utf8");
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    // A dangling link is a damaged key, not a missing one.
+    // A dangling link is a corrupt key, not a missing one.
     if (code === "ENOENT" && (await lstat(path).catch(() => null)) === null) return null;
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the key: ${message}`);
   }

@@ -8,7 +8,7 @@ import { MEMBER_ROWS } from "./gauges.ts";
 import type { MemberSample } from "./sample.ts";
 import { sampled } from "./sampled.ts";
 
-type DirectoryEvent = "scrubbed" | "damaged" | "repaired";
+type DirectoryEvent = "scrubbed" | "corrupt" | "repaired";
 
 export type { MemberSample } from "./sample.ts";
 
@@ -135,9 +135,9 @@ export class MemberMetrics {
     this.#directoryEvents = {
       scrubbed: this.#counter(
         "synod_disk_scrubs_total",
-        "Times that the member reread all its files and found no damage.",
+        "Times that the member reread all its files and found no corruption.",
       ),
-      damaged: this.#counter("synod_disk_damage_total", "Times that the running member found a damaged file."),
+      corrupt: this.#counter("synod_disk_corruptions_total", "Times that the running member found a corrupt file."),
       repaired: this.#counter("synod_disk_repairs_total", "Times that the member rewrote its files from memory."),
     };
     this.#syncFailures = this.#counter(

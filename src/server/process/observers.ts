@@ -36,9 +36,9 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
       service.noteDiskSpace(full);
     },
     scrubbed: () => metrics.directoryWas("scrubbed"),
-    damaged: ({ message }) => {
-      metrics.directoryWas("damaged");
-      log.error({ reason: message }, "the data directory is damaged; this member rewrites it from memory");
+    corrupt: ({ message }) => {
+      metrics.directoryWas("corrupt");
+      log.error({ reason: message }, "the data directory is corrupt; this member rewrites it from memory");
     },
     repaired: () => {
       metrics.directoryWas("repaired");

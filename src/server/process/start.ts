@@ -356,8 +356,8 @@ class MemberProcess<S extends MemberService> {
   }
 
   /**
-   * Damage to a snapshot may only be found when the snapshot is restored. That fences the member, just like damage
-   * found when the directory is opened.
+   * Corruption of a snapshot may only be found when the snapshot is restored. That fences the member, just like
+   * corruption found when the directory is opened.
    */
   async #beginUnlessFenced(): Promise<void> {
     const { directory } = this.#parts;

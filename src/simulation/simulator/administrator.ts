@@ -148,12 +148,12 @@ export class Administrator {
     );
   }
 
-  /** Whether the new configuration would have more undamaged computers than its quorum needs. Damage is permanent. */
+  /** Whether the new configuration would have more intact computers than its quorum needs. Corruption is permanent. */
   #leavesQuorum({ voters }: Configuration, change: ConfigurationChange): boolean {
     const leaving = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const coming = change.type === "promote" ? [change.memberId] : [];
     const next = [...voters.map(({ id }) => id).filter((voter) => voter !== leaving), ...coming];
-    const working = next.filter((voter) => !this.#computerOf(voter).damaged).length;
+    const working = next.filter((voter) => !this.#computerOf(voter).isCorrupt).length;
     return working > next.length / 2;
   }
 

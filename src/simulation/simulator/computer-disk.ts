@@ -1,6 +1,6 @@
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { damageSomething } from "./disk-damage.ts";
+import { corruptSomething } from "./disk-corruption.ts";
 import type { Pause } from "./pause.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 import type { World } from "./world.ts";
@@ -20,7 +20,7 @@ const HUNG_LOOK_MS = 50;
 const USUAL_MS = 100;
 
 /**
- * The disk of one computer: its latency and its faults. It can fail, fill up, be damaged or lost, or be restored from
+ * The disk of one computer: its latency and its faults. It can fail, fill up, be corrupted or lost, or be restored from
  * an old copy.
  */
 export class ComputerDisk {
@@ -28,7 +28,7 @@ export class ComputerDisk {
   readonly #random: SeededRandom;
   #disk: SimulatedDisk;
   #replacements = 0;
-  #damaged = false;
+  #isCorrupt = false;
   #restoreVolume = false;
   #failNextSync = false;
   /** Outstanding calls, with the time at which each completes. */
@@ -59,11 +59,11 @@ export class ComputerDisk {
   }
 
   /**
-   * Whether the disk was lost, damaged or restored from an old copy. That may cost the cluster this member, but nothing
+   * Whether the disk was lost, corrupt or restored from an old copy. That may cost the cluster this member, but nothing
    * more.
    */
-  get damaged(): boolean {
-    return this.#damaged;
+  get isCorrupt(): boolean {
+    return this.#isCorrupt;
   }
 
   /** Whether the disk was restored from an old copy. */
@@ -84,13 +84,13 @@ export class ComputerDisk {
   /** Replaces the disk with an empty one. */
   lose(): void {
     this.#replacements += 1;
-    this.#damaged = true;
+    this.#isCorrupt = true;
     this.#disk = this.#make();
   }
 
   /** The files, for a fault that bypasses the process. */
   tamper(): SimulatedDisk {
-    this.#damaged = true;
+    this.#isCorrupt = true;
     return this.#disk;
   }
 
@@ -113,7 +113,7 @@ export class ComputerDisk {
 
   /** Replaces the contents with those of an earlier copy. */
   restoreVolume(copy: SimulatedDisk): void {
-    this.#damaged = true;
+    this.#isCorrupt = true;
     this.#restoreVolume = true;
     this.#disk = copy;
   }
@@ -135,8 +135,8 @@ export class ComputerDisk {
   }
 
   /** Corrupts something on the disk. */
-  damage(inUse = false): void {
-    if (damageSomething(this.#disk, this.#random, inUse)) this.#damaged = true;
+  corrupt(inUse = false): void {
+    if (corruptSomething(this.#disk, this.#random, inUse)) this.#isCorrupt = true;
   }
 
   #fails(kind: string): boolean {

@@ -75,7 +75,7 @@ const RESTART_MS = 300;
 const UNMET_MS = 100;
 /** The maximum time until clients notice that a process has ended. */
 const NOTICE_MS = 50;
-/** Errors that an undamaged disk can cause at startup. */
+/** Errors that an intact disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
 /** Messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
 const NEVER_WAITED_FOR: ReadonlySet<unknown> = new Set([
@@ -190,14 +190,14 @@ export class Computer<M extends Member = Member> {
     this.#retired = true;
   }
 
-  /** Whether the member is gone for good: removed, or excluded because its disk was lost or is known to be damaged. */
+  /** Whether the member is gone for good: removed, or excluded because its disk was lost or is known to be corrupt. */
   get retired(): boolean {
     return this.#retired;
   }
 
-  /** See `ComputerDisk.damaged`. */
-  get damaged(): boolean {
-    return this.#disk.damaged;
+  /** See `ComputerDisk.isCorrupt`. */
+  get isCorrupt(): boolean {
+    return this.#disk.isCorrupt;
   }
 
   get boot(): number {
@@ -217,14 +217,14 @@ export class Computer<M extends Member = Member> {
     });
   }
 
-  /** Disk errors can be transient. A corruption error is legitimate only if the disk was really damaged. */
+  /** Disk errors can be transient. A corruption error is legitimate only if the disk really is corrupt. */
   #startFailed(error: unknown): void {
     const { world, checker } = this.#options;
     const fence = fenceOf(error);
     if (this.owner !== null && fence !== null) return this.owner.fenced(fence);
     const code = error instanceof Error && "code" in error ? error.code : null;
     const noticed = code === "SYNOD_ERR_CORRUPT" || code === "SYNOD_ERR_FENCED";
-    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.damaged)) return world.fail(error);
+    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.isCorrupt)) return world.fail(error);
     checker.warning(this.number, "failed to start", error);
     this.kill();
     if (noticed) this.#retired = true;
@@ -362,9 +362,9 @@ export class Computer<M extends Member = Member> {
       },
       fenced: (fence) => (this.owner === null ? this.#fenced(fence) : this.owner.fenced(fence)),
       diskSpace: () => {},
-      damaged: (error) => {
-        checker.warning(this.number, "found damage", error);
-        if (!this.damaged) world.fail(new Violation(`member ${this.number} found damage on an honest disk`));
+      corrupt: (error) => {
+        checker.warning(this.number, "found corruption", error);
+        if (!this.isCorrupt) world.fail(new Violation(`member ${this.number} found corruption on an honest disk`));
       },
       repaired: () => checker.countEffect("repaired"),
       warning: (message, error) => {
@@ -461,8 +461,8 @@ export class Computer<M extends Member = Member> {
   }
 
   /** Corrupts something on the disk. */
-  damageDisk(): void {
-    this.#disk.damage(this.running);
+  corruptDisk(): void {
+    this.#disk.corrupt(this.running);
   }
 
   /** The computer was suspended: its clock jumps ahead. */

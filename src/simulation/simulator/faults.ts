@@ -152,8 +152,8 @@ export class Faults {
     const active = this.#active().map(({ number }) => number);
     const voters = checker.configuration.voters.map(({ id }) => memberNumber(id));
     const paths = cutPaths(unhealedPartition, active, this.#pickTarget(this.#random).number, this.#random);
-    const damaged = voters.filter((number) => (this.#computers[number - 1] as Computer).damaged);
-    const isolated = damaged.flatMap((number) => cutPaths("alone", voters, number, this.#random));
+    const corrupt = voters.filter((number) => (this.#computers[number - 1] as Computer).isCorrupt);
+    const isolated = corrupt.flatMap((number) => cutPaths("alone", voters, number, this.#random));
     if (!checker.membershipSettled || !hasQuorumConnected([...paths, ...isolated], voters)) return false;
     this.#unhealedPaths = [...paths, ...isolated];
     this.#brokenDisk = plan.unhealedDisk === "works" ? null : this.#drawBrokenDisk(voters);
@@ -287,7 +287,7 @@ export class Faults {
     });
   }
 
-  /** Often picks a leader, or a member that believes it leads: faults do the most damage there. */
+  /** Often picks a leader, or a member that believes it leads: faults do the most harm there. */
   #pickTarget(random: SeededRandom): Computer {
     const active = this.#active();
     const leaders = active.filter(({ member }) => member?.leads === true);
@@ -402,11 +402,11 @@ export class Faults {
       case "bitFlip":
       case "lostDisk":
         if (!this.#mayLose(computer)) return;
-        if (fault === "bitFlip" && computer.reachable && random.chance(0.5)) return computer.damageDisk();
+        if (fault === "bitFlip" && computer.reachable && random.chance(0.5)) return computer.corruptDisk();
         if (fault === "lostDisk") computer.loseDisk();
         else {
           computer.losePower();
-          computer.damageDisk();
+          computer.corruptDisk();
         }
         return this.#startLater(computer, random);
     }
@@ -439,15 +439,15 @@ export class Faults {
   }
 
   /**
-   * Damage is permanent, so it must leave a quorum that holds all chosen entries. While the membership changes, no disk
-   * may be damaged.
+   * Corruption is permanent, so it must leave a quorum that holds all chosen entries. While the membership changes, no
+   * disk may be corrupt.
    */
   #mayLose(computer: Computer): boolean {
     const { checker, administrator } = this.#parts;
     if (administrator.busy || !checker.membershipSettled) return false;
     const voters = checker.configuration.voters.map(({ id }) => this.#computers[memberNumber(id) - 1] as Computer);
-    const damaged = voters.filter((voter) => voter.damaged || voter === computer).length;
-    return damaged <= Math.floor((voters.length - 1) / 2);
+    const corrupt = voters.filter((voter) => voter.isCorrupt || voter === computer).length;
+    return corrupt <= Math.floor((voters.length - 1) / 2);
   }
 
   /**

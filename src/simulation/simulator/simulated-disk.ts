@@ -152,8 +152,8 @@ export class SimulatedDisk {
   }
 
   /** Overwrites bytes of a file, bypassing the process. */
-  damage(path: string, bytes: Uint8Array, position: number): void {
-    this.#names.get(path)?.damage(bytes, position);
+  corrupt(path: string, bytes: Uint8Array, position: number): void {
+    this.#names.get(path)?.corrupt(bytes, position);
   }
 
   /** Another disk with the same contents, all of it synced. */

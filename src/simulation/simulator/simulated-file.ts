@@ -128,7 +128,7 @@ export class SimulatedFile {
   }
 
   /** Overwrites bytes both on disk and in the cache. */
-  damage(bytes: Uint8Array, position: number): void {
+  corrupt(bytes: Uint8Array, position: number): void {
     this.#cache.set(bytes, position);
     this.#disk.set(bytes, position);
   }

@@ -140,7 +140,7 @@ export class ArchivedCluster {
   }
 
   /** Flips a bit, and returns the name of the file. */
-  damage(file: ArchiveFile | undefined, at = -1): string {
+  corrupt(file: ArchiveFile | undefined, at = -1): string {
     const path = this.store.locate(file?.name ?? "");
     const bytes = readFileSync(path);
     writeFileSync(path, bytes.with(at, (bytes.at(at) ?? 0) ^ 1));

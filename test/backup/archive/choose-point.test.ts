@@ -235,9 +235,9 @@ describe("several clusters in one archive", () => {
     expect((await a.read()).facts).toMatchObject({ cluster: a.cluster, keys: 1 });
   });
 
-  it("does not fall back to the predecessor of a damaged cluster", async () => {
+  it("does not fall back to the predecessor of a corrupt cluster", async () => {
     const a = await archived("Bs");
-    a.damage(await (await a.successor("b", 3)).backup(), 0);
+    a.corrupt(await (await a.successor("b", 3)).backup(), 0);
     await expect(a.read()).rejects.toMatchObject(refusal("--cluster"));
   });
 });

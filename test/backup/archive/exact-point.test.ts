@@ -20,15 +20,15 @@ it("a time leaves out the later writes that have no revision, in a segment and i
   for (const leases of [0, 1, 2]) expect((await a.read(hour(1.5 + leases))).state.counts.leases).toBe(leases);
 });
 
-it.each(["damaged", "of a later version"])(
+it.each(["corrupt", "of a later version"])(
   "a last write without a revision is not left out if it is %s",
   async (fault) => {
     const a = new ArchivedCluster();
     await a.archive("Bs");
     const rollBack = addNextVersion();
-    if (fault !== "damaged") a.apply(encodeCommand({ type: "upgradeStateVersion", version: NEXT_VERSION }));
+    if (fault !== "corrupt") a.apply(encodeCommand({ type: "upgradeStateVersion", version: NEXT_VERSION }));
     const last = await a.apply(grant(1n)).segment().finally(rollBack);
-    if (fault === "damaged") a.damage(last);
+    if (fault === "corrupt") a.corrupt(last);
     await expect(a.read()).rejects.toThrow("revision 3");
   },
 );

@@ -1,7 +1,7 @@
 import { truncateSync } from "node:fs";
 import { expect, it, vi } from "vitest";
 import { choosePoint } from "../../../src/backup/archive/choose-point.ts";
-import { Scrubber } from "../../../src/backup/archive/damage.ts";
+import { Scrubber } from "../../../src/backup/archive/corruption.ts";
 import { replay } from "../../../src/backup/archive/replay.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { put } from "../../store/helpers.ts";
@@ -33,7 +33,7 @@ it("lets a restore list again when its files were merged", async () => {
   expect((await replay(catalog, await choosePoint(catalog, {}), SILENT)).state.checksum).toBe(a.state.checksum);
 });
 
-it("deletes no part for a file that the store has damaged", async () => {
+it("deletes no part for a file that the store has corrupted", async () => {
   const a = new ArchivedCluster();
   await a.archive(FORTY);
   const add = a.store.put.bind(a.store);
@@ -62,27 +62,27 @@ it.each([1, 2, 3])("marks the segments of a copy that forked for %i slots, and d
     .write(slots - 1)
     .segment();
   await a.merge();
-  expect(await a.problems()).toEqual(Array(2).fill(expect.stringContaining("marked as damaged")));
+  expect(await a.problems()).toEqual(Array(2).fill(expect.stringContaining("marked as corrupt")));
 });
 
-it.each([0, 1, 2, 3, 4, 5])("finds damage to file %i by its size, and by its contents", async (index) => {
+it.each([0, 1, 2, 3, 4, 5])("finds corruption of file %i by its size, and by its contents", async (index) => {
   const a = new ArchivedCluster();
   const files = await a.archive("BssBss");
-  const path = a.damage(files[index]);
+  const path = a.corrupt(files[index]);
   const scrubber = new Scrubber();
   for (let step = 0; step < 3; step++) await scrubber.step(a.store, files, a, step * 10_000);
-  expect(await a.problems()).toContain(`${path} is marked as damaged.`);
+  expect(await a.problems()).toContain(`${path} is marked as corrupt.`);
   truncateSync(path, (files[index]?.bytes ?? 0) - 1);
-  expect((await a.problems())[0]).toContain(`${path} is damaged: it has`);
+  expect((await a.problems())[0]).toContain(`${path} is corrupt: it has`);
   if (index < 4) expect((await a.read()).revision).toBe(9);
   else await expect(a.read()).rejects.toThrow(path);
 });
 
-it("finds damage at a merge", async () => {
+it("finds corruption at a merge", async () => {
   const a = new ArchivedCluster();
-  const path = a.damage((await a.archive(FORTY))[7]);
+  const path = a.corrupt((await a.archive(FORTY))[7]);
   await a.merge();
-  expect(await a.problems()).toContain(`${path} is marked as damaged.`);
+  expect(await a.problems()).toContain(`${path} is marked as corrupt.`);
 });
 
 it("pauses the scrubber for the bytes that it has read", async () => {

@@ -65,7 +65,7 @@ it("prunes after a long outage, and writes nothing for that", async () => {
 
 it("keeps the newest intact backup with its log", async () => {
   const a = new ArchivedCluster();
-  a.damage((await a.archive(TWELVE_HOURS))[9]);
+  a.corrupt((await a.archive(TWELVE_HOURS))[9]);
   expect([await a.keep(0), await oldest(a)]).toEqual([6, 9]);
 });
 

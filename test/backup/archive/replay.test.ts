@@ -38,9 +38,9 @@ it("replays segments that overlap each other and a full backup", async () => {
   expect((await a.read()).state.checksum).toBe(a.state.checksum);
 });
 
-it("names a damaged segment, and goes on only if another has its slots", async () => {
+it("names a corrupt segment, and goes on only if another has its slots", async () => {
   const a = new ArchivedCluster();
-  const path = a.damage((await a.archive("Bsss"))[2]);
+  const path = a.corrupt((await a.archive("Bsss"))[2]);
   await expect(a.read()).rejects.toThrow(new RegExp(`${path}.*can restore revision 3`));
   expect(await a.read({ revision: 3 })).toMatchObject({
     revision: 3,
@@ -50,12 +50,12 @@ it("names a damaged segment, and goes on only if another has its slots", async (
   expect(await a.read()).toMatchObject({ revision: 7, warnings: expect.stringContaining(path) });
 });
 
-it.each([0, -1])("names a full backup with damage at byte %i, and uses the one before it", async (at) => {
+it.each([0, -1])("names a full backup with corruption at byte %i, and uses the one before it", async (at) => {
   const a = new ArchivedCluster();
   const [first, , second] = await a.archive("BsBs");
-  const path = a.damage(second, at);
+  const path = a.corrupt(second, at);
   expect(await a.read()).toMatchObject({ revision: 5, warnings: expect.stringContaining(path) });
-  const older = a.damage(first, at);
+  const older = a.corrupt(first, at);
   await expect(a.read()).rejects.toThrow(older);
 });
 

@@ -1,7 +1,7 @@
 // The store lists a file but does not deliver it, as with cold storage. Only those who need that file may fail.
 import { expect, it } from "vitest";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
-import { Scrubber } from "../../../src/backup/archive/damage.ts";
+import { Scrubber } from "../../../src/backup/archive/corruption.ts";
 import type { ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { reading } from "../../../src/backup/files/local-files.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
@@ -63,7 +63,7 @@ it("prunes the live cluster, and keeps what an unreadable backup would replace",
 
 it("verifies the files beyond an unreadable one of another timeline, and fails for one of its own", async () => {
   const { store, dead, deadFiles, live } = await deadAndLive();
-  const path = dead.damage(deadFiles[0]);
+  const path = dead.corrupt(deadFiles[0]);
   store.cold = [deadFiles[3]];
   const scrubber = new Scrubber();
   let nowMs = 0;
@@ -72,7 +72,7 @@ it("verifies the files beyond an unreadable one of another timeline, and fails f
   };
   await pass(live);
   expect(scrubber.warnings).toEqual([expect.stringContaining("cold storage")]);
-  expect(await dead.problems()).toContain(`${path} is marked as damaged.`);
+  expect(await dead.problems()).toContain(`${path} is marked as corrupt.`);
   await expect(pass(dead)).rejects.toThrow("cold storage");
   store.cold = [];
   await pass(live);

@@ -134,7 +134,7 @@ it.for([0, -1])("reports that segment %i was cut, and takes a full backup (F151)
     for (let trip = 0; trip < 3; trip++) await site.roundTrip();
     const { name = "", bytes = 0 } = site.files("segment").sort(byEnd).at(index) ?? {};
     await truncate(join(site.archive, name), bytes - 1);
-    const output = expect.stringContaining(`${name} is damaged`);
+    const output = expect.stringContaining(`${name} is corrupt`);
     expect(await synod(["backup", "list", site.archive])).toEqual({ code: 1, output });
     await archiver.says(/lost files[^]*Saved/);
     await site.until(({ warning, revision }) => warning && revision === 4);

@@ -157,7 +157,7 @@ it.for(["directory", "bucket"])(
       await site.roundTrip();
       const [files, mib] = [(await namesIn(store)).length + mostFiles, peakMib(old.child.pid ?? null)];
       await annotate(`${files} files, most for ${fileSeconds} s each; ${listings} listings; ${mib} MiB`);
-      expect(old.output).not.toMatch(/Cannot|full backup|damaged|lacks|contradicts/);
+      expect(old.output).not.toMatch(/Cannot|full backup|corrupt|lacks|contradicts/);
       expect(files).toBeLessThanOrEqual(10_000);
       expect(listings).toBeGreaterThan(0);
       expect(listings).toBeLessThanOrEqual(10);

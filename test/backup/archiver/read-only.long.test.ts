@@ -18,7 +18,7 @@ async function drillBesideArchiver(site: Archiving, location: string, env = {}):
     for (const command of [["list"], ["check"], ["restore", ...member]]) {
       const promised = (await site.status())?.revision ?? Infinity;
       const { code, output } = await run(...command, location);
-      expect({ code, output }).toEqual({ code: 0, output: expect.not.stringMatching(/lacks|damaged/) });
+      expect({ code, output }).toEqual({ code: 0, output: expect.not.stringMatching(/lacks|corrupt/) });
       expect(Number(/revision (\d+)/.exec(output)?.[1])).toBeGreaterThanOrEqual(promised);
     }
   }

@@ -77,7 +77,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect([...(await store.list())]).toEqual([[NAME, 3_000_000]]);
   });
 
-  it("records a choice and damage in empty objects", async () => {
+  it("records a choice and corruption in empty objects", async () => {
     const [a, b] = [new ArchivedCluster(bucket()), new ArchivedCluster(bucket(), "b")];
     const [, { name = "", bytes = 0 } = {}] = await a.archive("BssBs");
     await b.archive("Bs");
@@ -88,7 +88,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     }
     await server.upload(prefix + name, Buffer.alloc(bytes));
     await a.merge();
-    expect(await a.problems()).toContain(`${bucket().locate(name)} is marked as damaged.`);
+    expect(await a.problems()).toContain(`${bucket().locate(name)} is marked as corrupt.`);
   });
 
   it("saves, lists, checks and restores", async () => {

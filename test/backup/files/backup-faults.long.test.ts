@@ -64,8 +64,8 @@ it.each([
   ["a missing end", () => fileWith(BACKUP.subarray(0, -1))],
   ["the name of another backup", () => fileWith(BACKUP, OLD)],
   ["endless zeros", () => "/dev/zero"],
-])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
-  const [file, data] = [damaged(), join(scratch.directory(), "data")];
+])("refuses a backup with %s before it creates anything (check 36)", async (_, corrupt) => {
+  const [file, data] = [corrupt(), join(scratch.directory(), "data")];
   await expect(checkBackup(file, {}, narrator)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
   const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
   expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });

@@ -19,7 +19,7 @@ export interface Line {
   /** The states that were reported as archived, from the oldest on. */
   promised: Moment[];
   readonly backups: ArchiveFile[];
-  readonly damaged: ArchiveFile[];
+  readonly corrupt: ArchiveFile[];
   /** The ends that a person saw when choosing this timeline. */
   readonly shown: Moment[];
   /** The clusters that a person has put in its place. */
@@ -59,7 +59,7 @@ export class Oracle {
   stored(file: ArchiveFile): Line {
     const [id, end] = [idOf(file), this.#truth.find(file)];
     if (id !== this.chosen && end.revision > (this.lines.get(id)?.end.revision ?? 0)) this.chosen = undefined;
-    const empty = { promised: [], backups: [], damaged: [], shown: [], replacedBy: new Set<string>(), isMixed: false };
+    const empty = { promised: [], backups: [], corrupt: [], shown: [], replacedBy: new Set<string>(), isMixed: false };
     const line: Line = this.lines.get(id) ?? { id, end, ...empty };
     this.lines.set(id, line);
     line.isMixed ||= !pastOf(end).includes(line.end) && !pastOf(line.end).includes(end);
@@ -90,7 +90,7 @@ export class Oracle {
     return Math.min(...[end.cluster, ...replacedBy].map((cluster) => this.retentions.get(cluster) ?? Infinity));
   }
 
-  /** The promised states within the retention that need no damaged file. */
+  /** The promised states within the retention that need no corrupt file. */
   owed(line: Line): Moment[] {
     const oldestMs = this.#truth.nowMs - this.retentionOf(line);
     const lastExpired = pastOf(line.end).find(({ trueMs }) => trueMs <= oldestMs);
@@ -199,10 +199,10 @@ function lastChange(end: Moment): Moment {
   return end.parent?.revision === end.revision ? lastChange(end.parent) : end;
 }
 
-/** Damage costs the states from its file to the next intact full backup. */
-function isWhole({ isMixed, damaged, backups }: Line, { slot }: Moment): boolean {
-  const intact = backups.filter((backup) => backup.slot <= slot && !damaged.some(({ name }) => name === backup.name));
+/** Corruption costs the states from its file to the next intact full backup. */
+function isWhole({ isMixed, corrupt, backups }: Line, { slot }: Moment): boolean {
+  const intact = backups.filter((backup) => backup.slot <= slot && !corrupt.some(({ name }) => name === backup.name));
   const isSpared = (file: ArchiveFile): boolean =>
     slot < (isBackup(file) ? file.slot : file.afterSlot + 1) || intact.some((backup) => backup.slot >= file.slot);
-  return !isMixed && damaged.every(isSpared);
+  return !isMixed && corrupt.every(isSpared);
 }

@@ -94,7 +94,7 @@ export function setClock({ random, wrongClocks, sites, processes }: World): void
 }
 
 /** Cuts a file short, or changes a byte. */
-export async function damage(world: World): Promise<void> {
+export async function corrupt(world: World): Promise<void> {
   const { archive } = world.random.pick(world.processes);
   const file = world.random.pickIfAny(await filesIn(archive));
   if (file === undefined) return;
@@ -105,7 +105,7 @@ export async function damage(world: World): Promise<void> {
   await archive.oracle.store.put(file.name, isCut ? bytes.subarray(0, at) : bytes.with(at, (bytes[at] ?? 0) ^ 1));
   world.say(`${file.name} is ${isCut ? "cut" : "changed"} at byte ${at}`);
   const line = archive.oracle.lines.get(idOf(file)) as Line;
-  line.damaged.push(file);
+  line.corrupt.push(file);
   archive.touched.add(line);
 }
 
@@ -220,12 +220,12 @@ async function completePasses(world: World): Promise<void> {
   let least = 2;
   for (const archive of world.archives) {
     const [names, files] = [await namesIn(archive.oracle.store), await filesIn(archive)];
-    const damaged = [...archive.oracle.lines.values()].flatMap((line) => line.damaged);
+    const corrupt = [...archive.oracle.lines.values()].flatMap((line) => line.corrupt);
     const isHidden = ({ name, bytes }: ArchiveFile): boolean =>
       names.includes(name) &&
-      !names.includes(`${name}.damaged`) &&
+      !names.includes(`${name}.corrupt`) &&
       readFileSync(archive.oracle.store.locate(name)).length === bytes;
-    if (damaged.some(isHidden)) least += files.filter(isBackup).length + files.length / 16;
+    if (corrupt.some(isHidden)) least += files.filter(isBackup).length + files.length / 16;
   }
   for (let passes = 0, quiet = 0; passes < least || quiet < 2; passes++) {
     assert(passes < least + 20, "The archivers never come to rest.");
@@ -261,9 +261,9 @@ async function checkConditions(world: World): Promise<Process[]> {
 async function checkPruned({ truth }: World, { site, archive, name, retentionMs }: Process): Promise<void> {
   const { record, state } = site.cluster;
   const id = `${record.cluster}.${state.archive.watermarks.find((watermark) => watermark.name === archive.name)?.timelineNumber}`;
-  const { damaged = [], isMixed } = archive.oracle.lines.get(id) ?? {};
+  const { corrupt = [], isMixed } = archive.oracle.lines.get(id) ?? {};
   const old = (await filesIn(archive))
-    .filter((file) => isBackup(file) && idOf(file) === id && !damaged.some((each) => each.name === file.name))
+    .filter((file) => isBackup(file) && idOf(file) === id && !corrupt.some((each) => each.name === file.name))
     .filter(({ savedMs }) => truth.nowMs - savedMs > retentionMs + PASS_MS);
   assert(old.length <= 1 || isMixed, `${name} keeps ${old.length} expired backups of ${id}.`);
 }

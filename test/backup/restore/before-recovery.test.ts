@@ -19,18 +19,18 @@ const PLAN: RecoveryPlan = {
   archived: false,
   missing: [],
   fence: null,
-  damage: [],
-  walDamaged: false,
+  corruption: [],
+  walCorrupt: false,
 };
 
 it.each<[Partial<RecoveryPlan>, number | undefined, string[]]>([
   [{}, undefined, []],
   [
-    { fence: { kind: "corrupt", reason: "1.wal" }, damage: ["1.wal", "2.wal"] },
+    { fence: { kind: "corrupt", reason: "1.wal" }, corruption: ["1.wal", "2.wal"] },
     undefined,
-    ["fenced", "damaged: 2.wal"],
+    ["fenced", "corrupt: 2.wal"],
   ],
-  [{ walDamaged: true }, undefined, ["intact parts"]],
+  [{ walCorrupt: true }, undefined, ["intact parts"]],
   [{ knownChosen: slot(8) }, undefined, ["Slots 9 to 9"]],
   [{ missing: [slot(4)] }, undefined, ["starting with 4"]],
   [{ archived: true }, undefined, ["Add --archive"]],

@@ -155,8 +155,8 @@ describe("recovering a member's directory", () => {
       {
         member: "a",
         fence: null,
-        damage: [],
-        walDamaged: false,
+        corruption: [],
+        walCorrupt: false,
         cluster: "e".repeat(32),
         others: MEMBERS,
         slot: 7,

@@ -35,7 +35,7 @@ it.each([
     "has written on, and the successor's header is lost",
     async (source: ArchivedCluster, backup?: ArchiveFile) => {
       await source.archive("s");
-      source.damage(backup, 0);
+      source.corrupt(backup, 0);
     },
   ],
 ])("names both clusters if the source of an earlier restore %s", async (_, change) => {

@@ -7,7 +7,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 it("reports a problem once while it lasts, and keeps reloading", async () => {
-  const outcomes = ["gone", "gone", "damaged", "damaged", "good", "damaged"];
+  const outcomes = ["gone", "gone", "corrupt", "corrupt", "good", "corrupt"];
   const problems: string[] = [];
   const reload = async (): Promise<void> => {
     const outcome = outcomes.shift();
@@ -15,7 +15,7 @@ it("reports a problem once while it lasts, and keeps reloading", async () => {
   };
   reloadFiles(reload, ({ message }) => problems.push(message));
   await vi.advanceTimersByTimeAsync(6_000);
-  expect(problems).toEqual(["gone", "damaged", "damaged"]);
+  expect(problems).toEqual(["gone", "corrupt", "corrupt"]);
 });
 
 it("never reloads twice at once, and stops", async () => {

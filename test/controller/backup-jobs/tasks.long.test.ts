@@ -55,10 +55,10 @@ it.each(["partial/bootstrap.json", "next", kept(2), "data"])(
   },
 );
 
-it("recovers a directory that is fenced and damaged", async () => {
+it("recovers a directory that is fenced and corrupt", async () => {
   await saveFence(new NodeFileSystem(), join(volume, "data"), { kind: "copied", reason: "an old copy" });
   await writeFile(join(volume, "data/bootstrap.json"), "garbage");
-  expect(JSON.stringify(await read())).toMatch(/is fenced.*is damaged/);
+  expect(JSON.stringify(await read())).toMatch(/is fenced.*is corrupt/);
   await write(2);
   expect(await read()).toMatchObject({ cluster: id(2), keys: 1, risks: { length: 1 } });
 });

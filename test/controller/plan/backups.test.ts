@@ -40,7 +40,7 @@ describe("the condition BackedUp", () => {
     ["True AsExpected", "every write", archiving({ unarchivedMs: 2_000 })],
     ["Unknown InProgress", "first full backup", archiving({ revision: null })],
     ["Unknown InProgress", "does not run", archiving({}, {})],
-    ["True AsExpected", "A file is damaged.", archiving({ warning: "A file is damaged." })],
+    ["True AsExpected", "A file is corrupt.", archiving({ warning: "A file is corrupt." })],
     ["True AsExpected", "every write", archiving({}, undefined, [{ ...WORKING, name: "b", error: "full", choose }])],
     ["False BackupFailing", "Only other archives", archiving({ name: "b" })],
     ["False BackupFailing", "older than 30 seconds", archiving({ name: "", expected: false, unarchivedMs: 31_000 })],

@@ -131,7 +131,7 @@ describe("certificates and access rules", () => {
   it.each([
     [{ clients: "Accept" }, "PlainClientsAccepted"],
     [{ certificateExpiresMs: 1 }, "CredentialsUnusable"],
-    [{ problems: ["tls.pem is damaged."] }, "CredentialsUnusable"],
+    [{ problems: ["tls.pem is corrupt."] }, "CredentialsUnusable"],
   ])("are not secure if one member reports %j", (changes, reason) => {
     expect(condition(reporting(changes), "Secure")).toBe(`False ${reason}`);
   });

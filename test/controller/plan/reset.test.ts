@@ -4,7 +4,7 @@ import { NO_MEMBER_ID } from "../../../src/paxos/ids.ts";
 import { blank, configuration, learner, member, observe, planned, replaced, voter } from "./observation.ts";
 
 const dead = (ordinal: number): ConfiguredMember => voter(ordinal, { live: false, caughtUp: false, leader: false });
-const corrupt = { kind: "corrupt", reason: "segment 3 is damaged." } as const;
+const corrupt = { kind: "corrupt", reason: "segment 3 is corrupt." } as const;
 const fenced = (ordinal: number, fence: ObservedMember["fence"] = corrupt): ObservedMember =>
   member(ordinal, { role: "fenced", fence });
 const membersWith = (...changed: ObservedMember[]): ObservedMember[] =>

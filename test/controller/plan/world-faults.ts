@@ -153,7 +153,7 @@ function fence(world: World): void {
     !mayLose(world, volume.memberId)
   )
     return;
-  volume.fence = { kind: world.random.pick(["corrupt", "copied"]), reason: "segment 3 is damaged." };
+  volume.fence = { kind: world.random.pick(["corrupt", "copied"]), reason: "segment 3 is corrupt." };
 }
 
 function failDisk(world: World): void {

@@ -98,7 +98,7 @@ describe("a recreated PaxosCluster of a cluster with restored access rules", () 
     for (const rules of await recreate(WITH_DATA)) expect(rules).toEqual([{ namespace: "n", may: "write" }]);
   });
 
-  it("grants nothing if their copy is damaged", async () => {
+  it("grants nothing if their copy is corrupt", async () => {
     const data = secretDataOf({ ...filesOf(secret()), "restored-access.json": "[{" });
     fixture.server.put(`${CORE}/secrets`, { ...secret(), data } as never);
     expect(await recreate(WITH_DATA)).toEqual([[], [], []]);

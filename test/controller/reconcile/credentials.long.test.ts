@@ -178,7 +178,7 @@ describe("the credentials of a cluster", () => {
     expect(signers()).toEqual([true]);
   });
 
-  it("replace a damaged certificate, and one from a forged CA that somebody put into the ConfigMap", async () => {
+  it("replace a corrupt certificate, and one from a forged CA that somebody put into the ConfigMap", async () => {
     const now = fixture.clock.wallMs();
     const forged = await createCa("synod n/x", { now });
     const map = fixture.server.get(MAPS, "x-connect");

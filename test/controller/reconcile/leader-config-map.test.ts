@@ -111,10 +111,10 @@ describe("the leader ConfigMap", () => {
     expect(content()).toMatchObject({ ballot: "7.1599" });
   });
 
-  it.each([{}, { leader: "nobody" }, { ballot: "seven" }])("is repaired after a manual change: %o", async (damage) => {
+  it.each([{}, { leader: "nobody" }, { ballot: "seven" }])("is repaired after a manual change: %o", async (edit) => {
     await publish(leads(0, 7));
     const whole = content() ?? {};
-    const data = Object.keys(damage).length === 0 ? {} : { ...whole, ...damage };
+    const data = Object.keys(edit).length === 0 ? {} : { ...whole, ...edit };
     fixture.server.put(`${CORE}/configmaps`, {
       ...fixture.server.get(`${CORE}/configmaps`, "x-leader"),
       data,

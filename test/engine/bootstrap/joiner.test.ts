@@ -92,7 +92,7 @@ it.each([
     { 3: { bootstrap: { ...BOOTSTRAP, initialMembers: [{ ...memberInfo(2), id: "x" }] } } },
   ],
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
-  ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "damaged" } } }],
+  ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "corrupt" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
   ["differ in --initial-cluster-token", { 2: { bootstrap: { ...BOOTSTRAP, tokenHash: "other" } } }],
   ["4 remembers a member at the address of 2", { 2: { bootstrap: { ...BOOTSTRAP, calledBy: "4" } } }],

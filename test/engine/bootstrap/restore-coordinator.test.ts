@@ -85,7 +85,7 @@ function ancestor(...voters: number[]): Partial<Report> {
 it.each<[string, boolean, boolean, Case]>([
   ["is empty", true, true, {}],
   ["is silent", false, true, { second: null }],
-  ["is fenced", false, true, { second: { fence: { kind: "corrupt", reason: "damaged" } } }],
+  ["is fenced", false, true, { second: { fence: { kind: "corrupt", reason: "corrupt" } } }],
   ["expects another backup", false, true, { second: { restoring: "other" } }],
   ["has no access rules", false, true, { second: { security: { clients: "Open" } } as Report }],
   ["was restored too", false, false, { second: { ...TWIN, leader: null } }],

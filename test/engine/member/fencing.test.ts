@@ -83,7 +83,7 @@ describe("a member that cannot read its WAL for a peer", () => {
     return { lone, snapshots };
   }
 
-  it("writes a new snapshot if the log is damaged", async () => {
+  it("writes a new snapshot if the log is corrupt", async () => {
     const { lone, snapshots } = await failsToRead(corrupt("3.wal", 512, "wrong"));
     expect([lone.fences, snapshots]).toEqual([[], [1]]);
   });

@@ -82,7 +82,7 @@ export class LoneMember {
         warning: (_message, error) => void this.warnings.push(error),
         diskSpace: () => {},
         scrubbed: () => void this.directoryEvents.push("scrubbed"),
-        damaged: () => void this.directoryEvents.push("damaged"),
+        corrupt: () => void this.directoryEvents.push("corrupt"),
         repaired: () => void this.directoryEvents.push("repaired"),
         fenced: (fence, mayPass) => {
           this.fences.push(fence);

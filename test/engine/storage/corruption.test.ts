@@ -52,7 +52,7 @@ async function twoBatches(confirmed: boolean): Promise<SimulatedDisk> {
   return disk;
 }
 
-describe("a damaged WAL", () => {
+describe("a corrupt WAL", () => {
   it("is corrupt when a bit of a confirmed batch is flipped, and the error says where", async () => {
     const disk = await twoBatches(true);
     flip(disk, WAL, SECTOR + 70);
@@ -221,11 +221,11 @@ describe("a directory that lost a file", () => {
     await boot.storage.writeSnapshot(snapshotHandle(20), stream());
     await boot.keep(accepted(33, 1, new Uint8Array(7000)));
     await boot.storage.close();
-    const damaged = new SimulatedDisk();
+    const corrupt = new SimulatedDisk();
     const lost = name === "wal/0000000002.wal" ? "wal/0000000004.wal" : name;
     expect(disk.paths()).toContain(`${DIRECTORY}/${lost}`);
-    for (const path of disk.paths()) if (path !== `${DIRECTORY}/${lost}`) damaged.plant(path, disk.contents(path));
-    expect((await errorOf(damaged))?.code).toBe(code);
+    for (const path of disk.paths()) if (path !== `${DIRECTORY}/${lost}`) corrupt.plant(path, disk.contents(path));
+    expect((await errorOf(corrupt))?.code).toBe(code);
   });
 
   it("is corrupt without the oldest segment, if that has chosen slots above the snapshot", async () => {
@@ -235,10 +235,10 @@ describe("a directory that lost a file", () => {
     await boot.storage.writeSnapshot(snapshotHandle(2), stream());
     for (const at of [3, 4, 5]) await boot.keep(accepted(at, 1, new Uint8Array(7000)), chosen(at));
     await boot.storage.close();
-    const damaged = new SimulatedDisk();
+    const corrupt = new SimulatedDisk();
     const oldest = disk.paths().find((path) => path.endsWith(".wal"));
-    for (const path of disk.paths()) if (path !== oldest) damaged.plant(path, disk.contents(path));
-    expect(await errorOf(damaged)).toMatchObject({
+    for (const path of disk.paths()) if (path !== oldest) corrupt.plant(path, disk.contents(path));
+    expect(await errorOf(corrupt)).toMatchObject({
       code: "SYNOD_ERR_CORRUPT",
       message: expect.stringContaining("slot 3 is missing"),
     });
@@ -247,10 +247,10 @@ describe("a directory that lost a file", () => {
 
   it("is corrupt without any WAL, if the member was bootstrapped", async () => {
     const disk = await smallDirectory();
-    const damaged = new SimulatedDisk();
+    const corrupt = new SimulatedDisk();
     for (const path of disk.paths())
-      if (!path.endsWith(".wal") && !path.endsWith(".snap")) damaged.plant(path, disk.contents(path));
-    expect((await errorOf(damaged))?.code).toBe("SYNOD_ERR_CORRUPT");
+      if (!path.endsWith(".wal") && !path.endsWith(".snap")) corrupt.plant(path, disk.contents(path));
+    expect((await errorOf(corrupt))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 });
 

@@ -16,10 +16,10 @@ const peer = { name: "a", address: "a:1" };
 const configuration = { voters: [{ id, ...peer }], learners: [], removed: ["2".repeat(32)] };
 
 /** Copies of `value`. In each, one field at some depth is missing or has a wrong type. */
-function damaged(value: unknown): Record<string, unknown>[] {
+function corrupt(value: unknown): Record<string, unknown>[] {
   if (typeof value !== "object" || value === null) return [];
   return Object.entries(value).flatMap(([name, field]) =>
-    [undefined, true, ...damaged(field)].map((wrong) => Object.assign(structuredClone(value), { [name]: wrong })),
+    [undefined, true, ...corrupt(field)].map((wrong) => Object.assign(structuredClone(value), { [name]: wrong })),
   );
 }
 
@@ -35,11 +35,11 @@ test.for<[string, Record<string, unknown>, (directory: string) => Promise<unknow
     (directory) => readIdentity(disk, directory),
   ],
   [RESTORE_FILE, { source: id, peers: [peer] }, (directory) => loadNote(disk, directory, { bootstrap: null })],
-])("%s is refused if any field is damaged, although its checksum fits", async ([file, intact, read]) => {
+])("%s is refused if any field is corrupt, although its checksum fits", async ([file, intact, read]) => {
   const directory = temporaryDirectory();
   await writeChecksummed(disk, join(directory, file), intact);
   expect(await read(directory)).not.toBeNull();
-  for (const document of damaged(intact)) {
+  for (const document of corrupt(intact)) {
     await writeChecksummed(disk, join(directory, file), document);
     const code = document["format"] === intact["format"] ? "SYNOD_ERR_CORRUPT" : "SYNOD_ERR_VERSION";
     await expect(read(directory), JSON.stringify(document)).rejects.toMatchObject({ code });

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { DAMAGES, FILES, KINDS } from "./damages.ts";
+import { CORRUPTIONS, FILES, KINDS } from "./corruptions.ts";
 import { accepted, Boot, entriesOf, snapshotHandle, stream } from "./fixtures.ts";
 
 const SECTOR = 512;
@@ -30,19 +30,19 @@ describe("the sync watermark", () => {
   ])("shows that the end of the WAL was zeroed after %s", async (end, sector) => {
     const { disk, storage, wal } = await running();
     if (end === "a clean stop") await storage.close();
-    disk.damage(wal, new Uint8Array(4 * SECTOR), sector * SECTOR);
+    disk.corrupt(wal, new Uint8Array(4 * SECTOR), sector * SECTOR);
     await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
   });
 
-  it("excuses no damage above it", async () => {
+  it("excuses no corruption above it", async () => {
     const { disk, wal } = await running();
-    disk.damage(wal, new Uint8Array(SECTOR).fill(0xa5), 2 * SECTOR);
+    disk.corrupt(wal, new Uint8Array(SECTOR).fill(0xa5), 2 * SECTOR);
     await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
   });
 
   it.each(KINDS)("fences nobody when it is %s", async (kind) => {
     const { disk } = await running();
-    await DAMAGES[kind](disk, FILES["progress file"](disk));
+    await CORRUPTIONS[kind](disk, FILES["progress file"](disk));
     expect(await restart(disk)).toEqual(BOTH);
   });
 
@@ -81,7 +81,7 @@ describe.each([
 ] as const)("the unwritten part of the %s", (file, first) => {
   async function restartWith(bytes: Uint8Array, at: number): Promise<string[]> {
     const { disk } = await running();
-    disk.damage(FILES[file](disk), bytes, first * SECTOR + at);
+    disk.corrupt(FILES[file](disk), bytes, first * SECTOR + at);
     return restart(disk);
   }
 
@@ -96,11 +96,11 @@ describe.each([
   });
 });
 
-it("a batch far behind zeros shows that the zeros are damage", async () => {
+it("a batch far behind zeros shows that the zeros are corruption", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   for (let at = 1; at <= 14; at++) await boot.keep(accepted(at, 1, "v"));
-  disk.damage(FILES["newest segment"](disk), new Uint8Array(13 * SECTOR), SECTOR);
+  disk.corrupt(FILES["newest segment"](disk), new Uint8Array(13 * SECTOR), SECTOR);
   await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
 });
 
@@ -109,7 +109,7 @@ it("the loss of the oldest segment is noticed even if its votes are not known to
   const boot = await Boot.start(disk);
   await boot.storage.writeSnapshot(snapshotHandle(1), stream());
   for (const at of [2, 3]) await boot.keep(accepted(at, 1, new Uint8Array(7000)));
-  await DAMAGES.deleted(disk, FILES["oldest segment"](disk));
+  await CORRUPTIONS.deleted(disk, FILES["oldest segment"](disk));
   await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
 });
 
@@ -143,15 +143,18 @@ it("a scrub finds nothing while the WAL grows, with batches larger than a step, 
   expect(work.scrubs).toBeGreaterThan(10);
 });
 
-it.each(["newest segment", "snapshot", "reserve"] as const)("a scrub finds damage deep in a large %s", async (file) => {
-  const disk = new SimulatedDisk();
-  const boot = await Boot.start(disk, { segmentBytes: 2 ** 20 });
-  for (const at of [1, 2, 3]) await boot.keep(accepted(at, 1, new Uint8Array(250_000)));
-  await boot.storage.writeSnapshot(snapshotHandle(1), stream(new Uint8Array(750_000)));
-  disk.damage(FILES[file](disk), Uint8Array.of(0xa5), 700_000);
-  const scrub = Readable.from({ [Symbol.asyncIterator]: () => boot.storage.scrub() }).toArray();
-  await expect(scrub).rejects.toThrow(FILES[file](disk));
-});
+it.each(["newest segment", "snapshot", "reserve"] as const)(
+  "a scrub finds corruption deep in a large %s",
+  async (file) => {
+    const disk = new SimulatedDisk();
+    const boot = await Boot.start(disk, { segmentBytes: 2 ** 20 });
+    for (const at of [1, 2, 3]) await boot.keep(accepted(at, 1, new Uint8Array(250_000)));
+    await boot.storage.writeSnapshot(snapshotHandle(1), stream(new Uint8Array(750_000)));
+    disk.corrupt(FILES[file](disk), Uint8Array.of(0xa5), 700_000);
+    const scrub = Readable.from({ [Symbol.asyncIterator]: () => boot.storage.scrub() }).toArray();
+    await expect(scrub).rejects.toThrow(FILES[file](disk));
+  },
+);
 
 it("a start syncs every segment that it keeps", async () => {
   const disk = new SimulatedDisk();
@@ -168,7 +171,7 @@ it("a start syncs every segment that it keeps", async () => {
 
 it("a voter that has lost its WAL and its bootstrap record does not start empty under its old id", async () => {
   const { disk } = await running();
-  for (const path of disk.paths()) if (/\.wal$|bootstrap/.test(path)) await DAMAGES.deleted(disk, path);
+  for (const path of disk.paths()) if (/\.wal$|bootstrap/.test(path)) await CORRUPTIONS.deleted(disk, path);
   await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
 });
 

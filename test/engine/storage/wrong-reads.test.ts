@@ -14,7 +14,7 @@ import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.
 import { STORE } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { usedSegments } from "./damages.ts";
+import { usedSegments } from "./corruptions.ts";
 import { A, accepted, ballot, Boot, chosen, DIRECTORY, Recorder, snapshotHandle, stream } from "./fixtures.ts";
 
 const CLOCK = { nowMs: () => 0, defer: setImmediate };
@@ -112,9 +112,9 @@ const awaitSwap: Change = async (disk) => {
     await disk.fileSystem().rename(path, path.replace(DIRECTORY, `${DIRECTORY}/recovered`));
   await commitNewContents(disk.fileSystem(), DIRECTORY);
 };
-const damageTail: Change = (disk) => {
+const corruptTail: Change = (disk) => {
   const path = usedSegments(disk).at(-1) as string;
-  disk.damage(path, Uint8Array.of(1), lastUsed(disk.contents(path)) - 10);
+  disk.corrupt(path, Uint8Array.of(1), lastUsed(disk.contents(path)) - 10);
 };
 const fenceAsCopy: Change = (disk) => saveFence(disk.fileSystem(), DIRECTORY, { kind: "copied", reason: "a copy" });
 const giveToOtherMachine: Change = (disk) =>
@@ -127,7 +127,7 @@ describe.each<[string, number, Change, object]>([
   ["whose newest segment has one batch", 10, () => {}, intact(10)],
   ["whose newest segment has several batches", 11, () => {}, intact(11)],
   ["with a pending swap", 11, awaitSwap, intact(11)],
-  ["with a damaged tail", 11, damageTail, { code: "SYNOD_ERR_CORRUPT" }],
+  ["with a corrupt tail", 11, corruptTail, { code: "SYNOD_ERR_CORRUPT" }],
   ["that is fenced", 11, fenceAsCopy, { code: "SYNOD_ERR_FENCED", kind: "copied" }],
   ["of another state machine", 11, giveToOtherMachine, { code: "SYNOD_ERR_OTHER_MACHINE" }],
 ])("a start on a directory %s", (_name, last, change, expected) => {

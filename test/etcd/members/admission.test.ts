@@ -48,7 +48,7 @@ it("admits nobody once the reservation is removed", async () => {
 it.each([
   ["belongs to a cluster", { cluster: SECOND }],
   ["may bootstrap a cluster", { bootstrap: { existing: false } }],
-  ["is fenced", { fence: { kind: "corrupt", reason: "damaged" } }],
+  ["is fenced", { fence: { kind: "corrupt", reason: "corrupt" } }],
   ["has a malformed id", { id: "x" }],
   ["sends a huge answer", { version: "x".repeat(300_000) }],
 ])("keeps the reservation if the process %s", async (_, status) => {

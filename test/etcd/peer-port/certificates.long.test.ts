@@ -41,7 +41,7 @@ describe("a caller of the peer port", () => {
     expect(log()).toContain("it does not use TLS");
   });
 
-  it("meets renewed files without a restart, and never damaged ones", async () => {
+  it("meets renewed files without a restart, and never corrupt ones", async () => {
     const flags = { ...certified(), "peer-crl-file": file(await revocationList(CA, ELSEWHERE)) };
     const { url, log } = await start(await freeUrl(), flags);
     const status = (caller: object) => ask(`${url}/v1/status`, caller);

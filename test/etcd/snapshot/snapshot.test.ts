@@ -84,18 +84,18 @@ describe("an etcd snapshot", () => {
   });
 });
 
-describe("a damaged etcd snapshot", () => {
+describe("a corrupt etcd snapshot", () => {
   const file = save(stateAfter([grant(7n), run(put("a", "value", 7n)), run(put("b")), run(del(key("b"))), compact(2)]));
   const flipped = (at: number): Buffer => Buffer.from(file).fill((file[at] as number) ^ 0x81, at, at + 1);
 
   it.each([
     ["it is too short", Buffer.alloc(0)],
     ["it is not a bbolt database", Buffer.alloc(8192)],
-    ["its header is damaged", flipped(33)],
+    ["its header is corrupt", flipped(33)],
     ["its end is missing", file.subarray(0, 16384)],
     ["its checksum does not match", flipped(file.indexOf("value"))],
-  ])("is refused if %s", (reason, damaged) => {
-    expect(() => read(damaged)).toThrow(
+  ])("is refused if %s", (reason, corrupt) => {
+    expect(() => read(corrupt)).toThrow(
       expect.objectContaining({ code: "SYNOD_ERR_BAD_BACKUP", message: expect.stringContaining(reason) }),
     );
   });

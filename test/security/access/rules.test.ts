@@ -93,7 +93,7 @@ it("a broken access.json at the start admits no client, and a broken tls.pem rep
   }
 });
 
-it("a security file that is damaged when it first appears closes what it protects, until it is good", async () => {
+it("a security file that is corrupt when it first appears closes what it protects, until it is good", async () => {
   const directory = await mkdtemp(join(tmpdir(), "synod-rules-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const files = await SecurityFiles.read(directory);

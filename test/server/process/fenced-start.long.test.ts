@@ -29,7 +29,7 @@ async function directoryOfOne(): Promise<SimulatedDisk> {
 
 const statusOf = async (url: string) => JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
 
-it("a member with a damaged WAL starts and reports why it does not serve, and stays fenced after the damage is gone", async () => {
+it("a member with a corrupt WAL starts and reports why it does not serve, and stays fenced after the corruption is gone", async () => {
   const disk = await directoryOfOne();
   const wal = `${DIRECTORY}/wal/0000000001.wal`;
   const right = disk.contents(wal);
@@ -60,7 +60,7 @@ it("a member with an unreadable identity starts fenced, without a member id", as
   expect(await statusOf(node.url)).toMatchObject({ name: "one", id: "0".repeat(32), role: "fenced" });
 });
 
-it("a damaged fence file still fences the member", async () => {
+it("a corrupt fence file still fences the member", async () => {
   const disk = await directoryOfOne();
   disk.plant(`${DIRECTORY}/fenced.json`, new Uint8Array(20));
   const node = await start(disk);

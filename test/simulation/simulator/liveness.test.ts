@@ -4,7 +4,7 @@ import type { Probe } from "../../../src/simulation/simulator/liveness/probes.ts
 import { mustServe, ProgressChecker } from "../../../src/simulation/simulator/liveness/progress-checker.ts";
 import type { StoreComputer } from "../../../src/simulation/simulator/store-program.ts";
 
-const computer = (number: number): StoreComputer => ({ number, damaged: false }) as StoreComputer;
+const computer = (number: number): StoreComputer => ({ number, isCorrupt: false }) as StoreComputer;
 
 describe("the voters that must serve", () => {
   it.each([

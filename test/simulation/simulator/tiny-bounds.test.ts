@@ -16,7 +16,7 @@ const FIXED = {
   "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_AHEAD_BYTES MAX_WRITES_BYTES
     MAX_RESERVE_BYTES MAX_CLIENTS_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES MAX_CHOSEN_ENTRIES MAX_POOLED_BYTES`,
   "The guarantees about forks rest on them": "MAX_EPOCHS MAX_BOOTS MAX_VOTES MAX_REPORT_BYTES TICKS_PER_IDLE_SAVE",
-  "They judge damage": "MAX_DECAYED_BITS MAX_FAILURES",
+  "They judge corruption": "MAX_DECAYED_BITS MAX_FAILURES",
   "Another bound caps them": "WINDOW_SHARE",
   "A tiny value would end leases later than a run allows": "EXPIRED_LEASES_PER_COMMAND",
   // A transfer keeps its place for 10 s after its end. With few places, peers would wait longer than a run allows.

@@ -248,7 +248,7 @@ test("counts stay right while most keys are deleted", () => {
   }
 });
 
-describe("a damaged snapshot", () => {
+describe("a corrupt snapshot", () => {
   test("is refused if changes are missing", () => {
     const store = new KeyStore();
     put(store, "a");

@@ -87,7 +87,7 @@ groups:
       - alert: SynodDiskFailing
         expr: |
           group by (namespace, app_kubernetes_io_instance, pod) (
-            synod_health{reason="diskStalled"} or synod_fenced{reason!="forked"} == 1 or increase(synod_disk_damage_total[1h]) > 0
+            synod_health{reason="diskStalled"} or synod_fenced{reason!="forked"} == 1 or increase(synod_disk_corruptions_total[1h]) > 0
           )
           unless on (namespace, app_kubernetes_io_instance, pod) synod_disk_full == 1
           unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodUnavailable"}
@@ -97,7 +97,7 @@ groups:
         annotations:
           summary: "Member {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} cannot rely on its disk"
           description: >-
-            The disk hangs, its files were damaged, or the member has fenced itself.
+            The disk hangs, its files were corrupted, or the member has fenced itself.
       - alert: SynodMemberDown
         # A broken link has two ends, so its alert names no pod.
         expr: |

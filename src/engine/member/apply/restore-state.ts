@@ -11,7 +11,7 @@ const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
 
 /**
  * Restores the state from the newest snapshot on disk; an empty state if there is none. Throws `SYNOD_ERR_CORRUPT` if
- * the snapshot is damaged.
+ * the snapshot is corrupt.
  */
 export async function restoreState<S extends ReplicatedState>(
   storage: Pick<Storage, "openSnapshot">,

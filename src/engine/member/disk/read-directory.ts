@@ -6,7 +6,7 @@ import { restoreState } from "../apply/restore-state.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { encodeValue } from "../../../paxos/value.ts";
-import { isDamage, reread } from "../../storage/errors.ts";
+import { isCorruption, reread } from "../../storage/errors.ts";
 import { loadBootstrap } from "../../storage/directory/bootstrap-file.ts";
 import { type Fence, readFence } from "../../storage/directory/fence-file.ts";
 import {
@@ -43,15 +43,15 @@ export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> 
   readonly missing: readonly Slot[];
   readonly fence: Fence | null;
   /** One message for each finding. Empty if the files are intact. */
-  readonly damage: readonly string[];
+  readonly corruption: readonly string[];
   /** Whether records of the WAL may be lost. A slot may then also hold a value that a lost record had replaced. */
-  readonly walDamaged: boolean;
+  readonly walCorrupt: boolean;
 }
 
 interface Reading {
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  readonly damage: string[];
+  readonly corruption: string[];
 }
 
 /**
@@ -63,13 +63,13 @@ export async function readDirectory<S extends ReplicatedState>(
   directory: string,
   machine: StateMachine<S>,
 ): Promise<DirectoryContents<S>> {
-  const reading: Reading = { fileSystem, directory, damage: [] };
+  const reading: Reading = { fileSystem, directory, corruption: [] };
   const { identity, record, watermark } = await readDocuments(reading, machine);
-  const fence = await unlessDamaged(reading, readFence(fileSystem, directory));
+  const fence = await unlessCorrupt(reading, readFence(fileSystem, directory));
   const { state, snapshot, newestSlot } = await readSnapshot(reading, machine);
   const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? watermark?.cluster ?? null);
   const wal = { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: identity.id };
-  const intact = await unlessDamaged(
+  const intact = await unlessCorrupt(
     reading,
     readWal(wal, { snapshot, bootstrapped: true, watermark: watermark?.batch ?? 0 }),
   );
@@ -82,7 +82,7 @@ export async function readDirectory<S extends ReplicatedState>(
   const applier = new Applier({ nowMs: () => 0 }, { state, snapshot, bootstrap });
   const missing = await applyAll(applier, { ...wal, segments }, Math.max(heldSlot, summary.chosenThrough, lostSlot));
   const round = Math.max(summary.promised.round, applier.leaderBallot.round);
-  const found = { missing, fence, damage: reading.damage, walDamaged: intact === null };
+  const found = { missing, fence, corruption: reading.corruption, walCorrupt: intact === null };
   return {
     identity,
     bootstrap,
@@ -110,13 +110,13 @@ function noMemberData(directory: string): SynodError {
 }
 
 async function readDocuments(reading: Reading, machine: MachineIdentity) {
-  const { fileSystem, directory, damage } = reading;
-  const owner = await unlessDamaged(reading, readIdentity(fileSystem, directory, machine));
-  const record = await unlessDamaged(reading, loadBootstrap(fileSystem, directory));
+  const { fileSystem, directory, corruption } = reading;
+  const owner = await unlessCorrupt(reading, readIdentity(fileSystem, directory, machine));
+  const record = await unlessCorrupt(reading, loadBootstrap(fileSystem, directory));
   const progress = await readProgress(fileSystem, directory);
   const identity = owner?.identity ?? (progress === null ? null : { name: progress.name, id: progress.id });
   if (identity !== null) return { identity, record, watermark: progress?.id === identity.id ? progress : null };
-  if (record !== null || damage.length > 0) throw beyondSalvage(reading, "No file says which member this is");
+  if (record !== null || corruption.length > 0) throw beyondSalvage(reading, "No file says which member this is");
   throw noMemberData(directory);
 }
 
@@ -125,14 +125,14 @@ async function readDocuments(reading: Reading, machine: MachineIdentity) {
  * them.
  */
 function standInRecord(reading: Reading, cluster: string | null): BootstrapRecord {
-  const { directory, damage } = reading;
-  if (cluster === null && damage.length > 0) throw beyondSalvage(reading, "No file says which cluster this is");
+  const { directory, corruption } = reading;
+  if (cluster === null && corruption.length > 0) throw beyondSalvage(reading, "No file says which cluster this is");
   if (cluster === null)
     throw new SynodError(
       "SYNOD_ERR_NOT_BOOTSTRAPPED",
       `The member in ${directory} does not belong to a cluster, so there is nothing to recover.`,
     );
-  damage.push("the bootstrap record is lost, so the old cluster may have members that are not named here");
+  corruption.push("the bootstrap record is lost, so the old cluster may have members that are not named here");
   return {
     cluster,
     origin: bootstrappedAt(0),
@@ -144,7 +144,7 @@ function standInRecord(reading: Reading, cluster: string | null): BootstrapRecor
 /** Restores the newest snapshot that is intact, apart from single flipped bits. */
 async function readSnapshot<S extends ReplicatedState>(reading: Reading, machine: StateMachine<S>) {
   const directory = join(reading.directory, SNAPSHOT_DIRECTORY);
-  const slots = snapshotSlots((await unlessDamaged(reading, reading.fileSystem.list(directory))) ?? []);
+  const slots = snapshotSlots((await unlessCorrupt(reading, reading.fileSystem.list(directory))) ?? []);
   const newestSlot = slots.at(-1) ?? 0;
   for (const slot of slots.toReversed()) {
     const path = join(directory, snapshotName(slot));
@@ -153,10 +153,10 @@ async function readSnapshot<S extends ReplicatedState>(reading: Reading, machine
       const state = await restoreState({ openSnapshot: async () => file.reader() }, machine).finally(() =>
         file.release(),
       );
-      if (salvage) reading.damage.push(`${path} has flipped bits, which were corrected with its checksums`);
+      if (salvage) reading.corruption.push(`${path} has flipped bits, which were corrected with its checksums`);
       return { state, snapshot: file.handle, newestSlot };
     };
-    const restored = (await unlessDamaged(reading, restore(false))) ?? (await unlessDamaged(reading, restore(true)));
+    const restored = (await unlessCorrupt(reading, restore(false))) ?? (await unlessCorrupt(reading, restore(true)));
     if (restored !== null) return restored;
   }
   return { state: machine.create(), snapshot: null, newestSlot };
@@ -181,21 +181,21 @@ async function applyAll(applier: Applier, wal: WalDirectory & Pick<SalvagedWal, 
   return missing;
 }
 
-function unlessDamaged<T>({ damage }: Reading, read: Promise<T>): Promise<T | null> {
+function unlessCorrupt<T>({ corruption }: Reading, read: Promise<T>): Promise<T | null> {
   return read.catch((error: unknown) => {
-    if (!isDamage(error)) throw error;
-    if (!damage.includes(error.message)) damage.push(error.message);
+    if (!isCorruption(error)) throw error;
+    if (!corruption.includes(error.message)) corruption.push(error.message);
     return null;
   });
 }
 
-function beyondSalvage({ directory, damage }: Reading, why: string): SynodError {
+function beyondSalvage({ directory, corruption }: Reading, why: string): SynodError {
   return new SynodError(
     "SYNOD_ERR_CORRUPT",
     [
       `${directory} cannot be salvaged`,
       why,
-      ...damage,
+      ...corruption,
       "Nothing was changed. Use the directory of another member, or restore a backup.",
     ].join(". "),
   );

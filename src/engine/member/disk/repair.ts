@@ -1,5 +1,5 @@
 import { assert } from "../../../base/codec/assert.ts";
-import { isDamage, isNoSpace } from "../../storage/errors.ts";
+import { isCorruption, isNoSpace } from "../../storage/errors.ts";
 import type { Context } from "../context.ts";
 import type { MemberHealth } from "../health/member-health.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
@@ -16,15 +16,15 @@ const FORGET_MS = 60 * 60_000;
 const MAX_FAILURES = 5;
 
 /**
- * Rewrites a damaged data directory from memory (rule 14, corrupt disk). The running member has forgotten nothing, so
- * it goes on voting. Damage seldom comes alone, so each repair replaces every file.
+ * Rewrites a corrupt data directory from memory (rule 14, corrupt disk). The running member has forgotten nothing, so
+ * it goes on voting. Corruption seldom comes alone, so each repair replaces every file.
  */
 export class Repair {
   readonly #context: Needs;
   readonly #snapshots: MemberSnapshots;
   readonly #health: MemberHealth;
   readonly #status: Pick<MemberStatus, "enterFence">;
-  #damage: Error | null = null;
+  #corruption: Error | null = null;
   /** Whether the current attempt has finished `Storage.beginRepair`. Rewriting the WAL and the snapshot comes next. */
   #begun = false;
   #running: Promise<void> | null = null;
@@ -44,9 +44,9 @@ export class Repair {
     this.#status = status;
   }
 
-  /** Whether there is damage to repair. */
+  /** Whether there is corruption to repair. */
   get busy(): boolean {
-    return this.#damage !== null && this.#context.status.fence === null;
+    return this.#corruption !== null && this.#context.status.fence === null;
   }
 
   /**
@@ -54,17 +54,17 @@ export class Repair {
    * of intact files.
    */
   get hasProof(): boolean {
-    return this.#damage !== null && (this.#damage as NodeJS.ErrnoException).code !== "EIO";
+    return this.#corruption !== null && (this.#corruption as NodeJS.ErrnoException).code !== "EIO";
   }
 
   /** Every reader of the data directory reports its errors here. */
   found(error: unknown): void {
     const { parts, clock, status } = this.#context;
     if (!status.votes) return;
-    if (!isDamage(error)) return parts.observer.warning("the data directory could not be read", error);
-    if (this.#damage !== null) return;
-    this.#damage = error;
-    parts.observer.damaged?.(error);
+    if (!isCorruption(error)) return parts.observer.warning("the data directory could not be read", error);
+    if (this.#corruption !== null) return;
+    this.#corruption = error;
+    parts.observer.corrupt?.(error);
     // Save how far the WAL reaches. If its tail is lost and the process dies before the repair, the next start must
     // notice.
     void parts.storage.progress.save();
@@ -110,7 +110,7 @@ export class Repair {
     const writes = [parts.storage.rewriteWal(applier.slot, records), this.#snapshots.rewrite()];
     await Promise.allSettled(writes);
     await Promise.all(writes);
-    this.#damage = null;
+    this.#corruption = null;
     this.#failures = 0;
     this.#pause();
     parts.observer.repaired?.();
@@ -134,7 +134,7 @@ export class Repair {
    * start checks every file.
    */
   #giveUp(): void {
-    const reason = `${this.#damage?.message}; ${this.#failures} repairs failed`;
+    const reason = `${this.#corruption?.message}; ${this.#failures} repairs failed`;
     this.#status.enterFence({ kind: this.hasProof ? "corrupt" : "disk", reason }, !this.hasProof);
   }
 }

@@ -18,7 +18,7 @@ export const TICKS_PER_IDLE_SAVE = 30;
 /** The peers report their counts of WAL records within this many ticks. */
 const REPORT_TICKS = 2;
 
-/** Rereads the data directory again and again, so that damage is found while the memory can still repair it. */
+/** Rereads the data directory again and again, so that corruption is found while the memory can still repair it. */
 export class Scrubber {
   readonly #context: Needs;
   readonly #repair: Repair;

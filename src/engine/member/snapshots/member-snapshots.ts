@@ -72,7 +72,7 @@ export class MemberSnapshots {
     return this.taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
   }
 
-  /** Replaces a snapshot that may be damaged. Peers that are reading the old file then continue with the new one. */
+  /** Replaces a snapshot that may be corrupt. Peers that are reading the old file then continue with the new one. */
   async rewrite(): Promise<void> {
     await this.taker.take();
     await this.#server.close();

@@ -59,7 +59,7 @@ export async function isResetPending(fileSystem: FileSystem, directory: string):
 /**
  * Completes a swap or reset that was committed, if there is one. A crash at any point is harmless, because the next
  * start resumes the work. Old and new files have the same names, so the new ones move in only after the swap file
- * durably records that all old ones have moved out. Throws `SYNOD_ERR_CORRUPT` when the swap file is damaged.
+ * durably records that all old ones have moved out. Throws `SYNOD_ERR_CORRUPT` when the swap file is corrupt.
  */
 export async function finishSwap(fileSystem: FileSystem, directory: string): Promise<void> {
   const note = join(directory, SWAP_FILE);

@@ -6,7 +6,7 @@ import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
 /**
  * Why a member may not vote:
  *
- * - `corrupt`: its data is damaged. Permanent.
+ * - `corrupt`: data that it had synced is missing or fails its checksum. Permanent.
  * - `copied`: its directory is a copy, or was restored from a backup. Permanent.
  * - `forked`: its log differs from the cluster's. Permanent, and only a person may delete the directory.
  * - `clusterIdMismatch`: it began a cluster alone, at an address that another cluster still lists. A restart checks
@@ -34,11 +34,11 @@ export async function saveFence(fileSystem: FileSystem, directory: string, fence
   await writeChecksummed(fileSystem, join(directory, name), { ...fence });
 }
 
-/** Null when the directory is not fenced. If the fence file is damaged, its name gives the kind. */
+/** Null when the directory is not fenced. If the fence file is corrupt, its name gives the kind. */
 export async function readFence(fileSystem: FileSystem, directory: string): Promise<Fence | null> {
   for (const [kind, name] of Object.entries(FENCE_FILES)) {
     const saved = await readChecksummed(fileSystem, join(directory, name)).catch((error: unknown) => {
-      if (!isCorrupt(error)) throw error;
+      if (!hasCorruptCode(error)) throw error;
       return { kind, reason: error.message };
     });
     if (saved !== null) return permanentFence(saved);
@@ -48,7 +48,7 @@ export async function readFence(fileSystem: FileSystem, directory: string): Prom
 
 /** The permanent fence that a storage error causes; null when the member may vote after a restart. */
 export function fenceOf(error: unknown): Fence | null {
-  if (isCorrupt(error)) return { kind: "corrupt", reason: error.message };
+  if (hasCorruptCode(error)) return { kind: "corrupt", reason: error.message };
   if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_FENCED") return null;
   return permanentFence({ ...error.details, reason: error.message });
 }
@@ -77,6 +77,6 @@ function permanentFence({ kind, reason, chosen }: Readonly<Record<string, unknow
   };
 }
 
-function isCorrupt(error: unknown): error is SynodError {
+function hasCorruptCode(error: unknown): error is SynodError {
   return error instanceof SynodError && error.code === "SYNOD_ERR_CORRUPT";
 }

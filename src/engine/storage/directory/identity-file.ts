@@ -29,7 +29,7 @@ export function drawMemberId(): MemberId {
 
 /**
  * Reads the identity of a directory. An empty directory gets a new member id from `draw`, which is stored durably; for
- * a directory with data `draw` is null. Throws `SYNOD_ERR_CORRUPT` when the file is damaged, or is missing although the
+ * a directory with data `draw` is null. Throws `SYNOD_ERR_CORRUPT` when the file is corrupt, or is missing although the
  * directory has data: a member without its identity is a new member, and must not vote with the data of the old one
  * (rule 13, lost disk, new member).
  */
@@ -80,7 +80,7 @@ export function writeIdentity(
 
 /**
  * Throws like `readIdentity` if `reader` cannot read the directory, or the new contents that wait in it. It changes
- * nothing and ignores damage. Call it before reading other files: in another format they would look corrupt.
+ * nothing and ignores corruption. Call it before reading other files: in another format they would look corrupt.
  */
 export async function requireKnownFormat(
   fileSystem: FileSystem,

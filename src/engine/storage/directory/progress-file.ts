@@ -21,7 +21,7 @@ export interface SavedProgress extends SyncWatermark {
 
 const readWatermark = shape<SyncWatermark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
 
-/** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
+/** Null if the file is missing, corrupt or unreadable. It holds only lower bounds, so a member can do without it. */
 export function readProgress(fileSystem: FileSystem, directory: string): Promise<SavedProgress | null> {
   return readChecksummed(fileSystem, join(directory, PROGRESS_FILE))
     .then(

@@ -1,5 +1,5 @@
 import type { MemberId } from "../../../paxos/ids.ts";
-import { isDamage } from "../errors.ts";
+import { isCorruption } from "../errors.ts";
 import { segmentNumbers } from "../directory/directory-layout.ts";
 import { readBatch } from "../wal/batch-codec.ts";
 import { contentsOf, type WalDirectory, withSegment } from "../wal/read-entries.ts";
@@ -68,7 +68,7 @@ async function readGoodPages(file: FileHandle, size: number): Promise<Uint8Array
 
 function orElse<T>(fallback: T): (error: unknown) => T {
   return (error) => {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
     return fallback;
   };
 }

@@ -38,7 +38,7 @@ export interface SegmentStart {
 
 /**
  * Reads the first batch of a segment. Returns null when it is missing or torn: then nothing in the segment ever became
- * durable. Throws `SYNOD_ERR_CORRUPT` when it is damaged.
+ * durable. Throws `SYNOD_ERR_CORRUPT` when it is corrupt.
  */
 export function readSegmentStart(source: SegmentBytes, memberId: MemberId): SegmentStart | null {
   if (isBlankSector(source.bytes, 0)) return null;

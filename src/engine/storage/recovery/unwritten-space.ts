@@ -18,7 +18,7 @@ export interface TornBatch {
 /**
  * Checks the rest of a segment after the last valid batch (rule 14, corrupt disk). It may hold sectors of one torn
  * batch. Each batch is written only after the previous one is synced. So a sector of a later batch proves that this one
- * was synced, and is damaged.
+ * was synced, and is corrupt.
  *
  * Batches follow each other without a gap. So noise behind blank space is where no batch has been, and is ignored.
  */

@@ -64,7 +64,7 @@ export class SnapshotFile {
   }
 
   /**
-   * Opens a snapshot and verifies all of it. Throws `SYNOD_ERR_CORRUPT` when it is damaged or was not taken at `slot`.
+   * Opens a snapshot and verifies all of it. Throws `SYNOD_ERR_CORRUPT` when it is corrupt or was not taken at `slot`.
    */
   static async open(
     fileSystem: FileSystem,

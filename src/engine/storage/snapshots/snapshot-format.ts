@@ -146,7 +146,7 @@ export function chunkChecksum(chunk: Uint8Array, slot: number, index: number): n
  * Corrects `bytes` in place if one flipped bit explains why their CRC-32 is `found` instead of `stored`. Returns
  * whether it does. Each bit changes the checksum in its own way, whatever the other bits are.
  *
- * In 64 KiB, about one in 8,000 larger damages looks like one bit. So only a salvage may use this.
+ * In 64 KiB, about one in 8,000 larger corruptions looks like one bit. So only a salvage may use this.
  */
 function correctFlippedBit(bytes: Uint8Array, found: number, stored: number): boolean {
   const difference = found ^ stored;

@@ -18,7 +18,7 @@ export class SnapshotStore {
   }
 
   /**
-   * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is damaged. An older snapshot cannot
+   * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is corrupt. An older snapshot cannot
    * replace it, because the WAL may have been truncated up to the newest one.
    */
   static async open(fileSystem: FileSystem, dataDir: string): Promise<SnapshotStore> {

@@ -40,7 +40,7 @@ export interface SegmentAllocatorOptions {
 
 /**
  * Preallocates WAL segments by writing zeros. A later batch then changes neither the size nor the extents of the file,
- * so its fdatasync has no metadata to write. The zeros also distinguish a sector that was never written from a damaged
+ * so its fdatasync has no metadata to write. The zeros also distinguish a sector that was never written from a corrupt
  * one (rule 14, corrupt disk).
  *
  * One more blank file is the reserve (rule 15, full disk): it becomes the next segment when the disk has no space for
@@ -81,7 +81,7 @@ export class SegmentAllocator {
     return names.map((name) => ({ name, from: 0, to: this.#segmentBytes }));
   }
 
-  /** Replaces the blank files with new ones, because they may be damaged or deleted. */
+  /** Replaces the blank files with new ones, because they may be corrupt or deleted. */
   async renew(): Promise<void> {
     const { fileSystem } = this.#options;
     await this.#working;

@@ -20,7 +20,7 @@ export class SegmentList {
   #truncatedThrough = 0;
   /** Segments up to this number are deleted, or about to be. */
   #deletedSegment = 0;
-  /** Entries up to this slot may be damaged, so they are not kept for peers. */
+  /** Entries up to this slot may be corrupt, so they are not kept for peers. */
   #suspectThrough = 0;
   /** No truncation deletes an entry above this slot, except after a repair. */
   keptAbove = Infinity;

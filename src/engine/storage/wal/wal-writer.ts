@@ -386,7 +386,7 @@ export class WalWriter {
 
   /**
    * Schedules an end marker (an empty batch) to be written once the WAL is idle. Each batch proves that the one before
-   * it was synced. Without the end marker, damage to the last batch could look like a torn write (rule 14, corrupt
+   * it was synced. Without the end marker, corruption of the last batch could look like a torn write (rule 14, corrupt
    * disk).
    */
   #scheduleEndMarker(needed: boolean): void {

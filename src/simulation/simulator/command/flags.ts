@@ -37,7 +37,7 @@ export function readFlags(argv: readonly string[]): Flags {
   addPlanOptions(command);
   const planned = command.options.filter(({ helpGroupHeading, long }) => helpGroupHeading && long !== "--size");
   command.addOption(
-    new Option("--lifetimes", "run whole lifetimes: bootstrap, damaged disks, recovery, restore and a new bootstrap")
+    new Option("--lifetimes", "run whole lifetimes: bootstrap, corrupt disks, recovery, restore and a new bootstrap")
       .helpGroup("Options:")
       .conflicts(planned.map((option) => option.attributeName())),
   );

@@ -1,5 +1,5 @@
 import { IDLE_PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
-import { zeroEndOfWal } from "../disk-damage.ts";
+import { zeroEndOfWal } from "../disk-corruption.ts";
 import type { LifetimeCluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
@@ -9,7 +9,7 @@ const MISHAPS = {
   none: "keeps its directory",
   rollback: "gets an older copy of its directory",
   shortLog: "loses the end of its log",
-  damage: "gets a damaged file",
+  corruption: "gets a corrupt file",
 };
 type Mishap = keyof typeof MISHAPS;
 
@@ -69,7 +69,7 @@ async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mish
   await (mishap === "shortLog" ? victim.stop() : victim.end());
   fleet.tell(`${victim.label} ${MISHAPS[mishap]}`);
   if (mishap === "none") return;
-  if (mishap === "damage") disk.damage();
+  if (mishap === "corruption") disk.corrupt();
   if (mishap === "shortLog") zeroEndOfWal(disk.tamper(), fleet.world.random);
   if (mishap === "rollback" && victim.copy !== null) disk.mount(victim.copy.files);
   victim.excuses.add(mishap === "rollback" ? "copied" : "corrupt");

@@ -1,4 +1,4 @@
-import { flipBit } from "../disk-damage.ts";
+import { flipBit } from "../disk-corruption.ts";
 import type { LifetimeCluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";

@@ -27,7 +27,7 @@ const EPISODES: readonly Episode[] = [
   { name: "absence", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "none") },
   { name: "rollback", weight: 4, play: (fleet, cluster) => absence(fleet, cluster, "rollback") },
   { name: "shortLog", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "shortLog") },
-  { name: "damage", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "damage") },
+  { name: "corruption", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "corruption") },
   { name: "newBootstrap", weight: 2, play: (_site, _cluster, bootstraps) => bootstraps.bootstrapAgain() },
 ];
 

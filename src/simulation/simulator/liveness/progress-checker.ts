@@ -13,13 +13,13 @@ export interface Truth {
 
 /**
  * The voters that must serve, whoever leads. A voter that reaches a quorum but not its leader need not serve: members
- * do not relay for each other. Nobody counts on a damaged computer, but one may lead.
+ * do not relay for each other. Nobody counts on a corrupt computer, but one may lead.
  */
 export function mustServe({ voters, isLive, connects }: Truth): StoreComputer[] {
   const reachesQuorum = (computer: StoreComputer, among: readonly StoreComputer[]): boolean =>
     among.filter((other) => connects(computer, other)).length > voters.length / 2;
   const working = voters.filter(isLive);
-  const sound = working.filter(({ damaged }) => !damaged);
+  const sound = working.filter(({ isCorrupt }) => !isCorrupt);
   if (!sound.some((computer) => reachesQuorum(computer, sound))) return [];
   const mayLead = working.filter((computer) => reachesQuorum(computer, working));
   return sound.filter((computer) => mayLead.every((leader) => connects(computer, leader)));

@@ -3,17 +3,17 @@ import { readDirectory } from "../../../../src/engine/member/disk/read-directory
 import { STORE } from "../../../../src/store/store-state.ts";
 import { storedMember } from "./stored-member.ts";
 import { listKeys } from "../../../store/helpers.ts";
-import { CASES, DAMAGES, FILES } from "../../storage/damages.ts";
+import { CASES, CORRUPTIONS, FILES } from "../../storage/corruptions.ts";
 import { DIRECTORY } from "../../storage/fixtures.ts";
 
 it.each(CASES)("a salvage admits every loss and changes nothing if the %s is %s", async (file, kind) => {
   const disk = (await storedMember()).disk.clone();
-  await DAMAGES[kind](disk, FILES[file](disk));
+  await CORRUPTIONS[kind](disk, FILES[file](disk));
   disk.trace.length = 0;
   const reading = readDirectory(disk.fileSystem(), DIRECTORY, STORE);
   if (file === "snapshot" && kind !== "flipped")
     return expect(reading).rejects.toThrow(/cannot be salvaged. The snapshot of slot 2 is lost/);
-  const { state, handle, missing, walDamaged } = await reading;
+  const { state, handle, missing, walCorrupt } = await reading;
   const keys = listKeys(state).items.map(({ key }) => new TextDecoder().decode(key));
   const claimed = Array.from({ length: handle.slot }, (_, index) => index + 1).filter(
     (at) => !missing.some((lost) => lost === at),
@@ -21,7 +21,7 @@ it.each(CASES)("a salvage admits every loss and changes nothing if the %s is %s"
   expect(keys).toEqual(claimed.map((at) => `k${at}`));
   const hasEntries = /(oldest|middle|newest) segment/.test(file);
   expect(keys.length).toBeGreaterThanOrEqual(hasEntries ? (kind === "flipped" ? 8 : 6) : 9);
-  if (hasEntries) expect(walDamaged).toBe(true);
+  if (hasEntries) expect(walCorrupt).toBe(true);
   expect(disk.count((call) => !/^(open|read|size|close|list)/.test(call.kind))).toBe(0);
 });
 
@@ -35,8 +35,8 @@ it("a salvage corrects one flipped bit in a snapshot, but not two", async () => 
     return readDirectory(disk.fileSystem(), DIRECTORY, STORE);
   };
   for (let at = bytes.length - 1; at >= 0; at = at > 12 ? Math.max(12, at - 211) : at - 1) {
-    const { state, damage } = await readWith(at, 1 << (at % 8));
-    expect([listKeys(state).items, damage.at(-1)]).toEqual([intact, expect.stringContaining("corrected")]);
+    const { state, corruption } = await readWith(at, 1 << (at % 8));
+    expect([listKeys(state).items, corruption.at(-1)]).toEqual([intact, expect.stringContaining("corrected")]);
   }
   await expect(readWith(1_500, 3)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
 });
@@ -45,7 +45,7 @@ it("a salvage reads a segment page by page if the disk fails to read all of it",
   const disk = (await storedMember()).disk.clone();
   const segment = FILES["middle segment"](disk);
   disk.fail = (call) => call.kind === "read" && call.path === segment && disk.trace.at(-2)?.kind === "size";
-  expect(await readDirectory(disk.fileSystem(), DIRECTORY, STORE)).toMatchObject({ walDamaged: true, missing: [] });
+  expect(await readDirectory(disk.fileSystem(), DIRECTORY, STORE)).toMatchObject({ walCorrupt: true, missing: [] });
 });
 
 it("a salvage does not give up a segment that it merely has no permission to read", async () => {

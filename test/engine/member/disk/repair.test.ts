@@ -3,7 +3,7 @@ import type { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import type { Problem } from "../../../../src/engine/member/status.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
-import { CASES, DAMAGES, FILES, KINDS } from "../../storage/damages.ts";
+import { CASES, CORRUPTIONS, FILES, KINDS } from "../../storage/corruptions.ts";
 import { EMPTY_LOG_REPORT } from "../forks/report.ts";
 import { LEADER } from "../lone-member.ts";
 import { EVERYTHING, remembered, SNAPSHOT_REQUEST, storedMember } from "./stored-member.ts";
@@ -13,9 +13,9 @@ type Stored = Pick<Awaited<ReturnType<typeof storedMember>>, "lone" | "pass">;
 describe("the scrubber", () => {
   it.each(CASES)("finds that the %s is %s, and the repair forgets nothing", async (file, kind) => {
     const { disk, lone, pass } = await storedMember();
-    await DAMAGES[kind](disk, FILES[file](disk));
+    await CORRUPTIONS[kind](disk, FILES[file](disk));
     await pass(15);
-    expect([lone.directoryEvents, lone.fences, lone.warnings]).toEqual([["damaged", "repaired", "scrubbed"], [], []]);
+    expect([lone.directoryEvents, lone.fences, lone.warnings]).toEqual([["corrupt", "repaired", "scrubbed"], [], []]);
     expect(await remembered(disk)).toEqual(EVERYTHING);
   });
 
@@ -34,12 +34,12 @@ describe("a peer's request", () => {
     "for a %s snapshot gets a new one of the same slot",
     async (kind) => {
       const { disk, lone, pass } = await storedMember(2);
-      if (kind === "flipped") disk.damage(FILES.snapshot(disk), Uint8Array.of(0xa5), 1_500);
-      else await DAMAGES[kind](disk, FILES.snapshot(disk));
+      if (kind === "flipped") disk.corrupt(FILES.snapshot(disk), Uint8Array.of(0xa5), 1_500);
+      else await CORRUPTIONS[kind](disk, FILES.snapshot(disk));
       await lone.receive(SNAPSHOT_REQUEST);
       await pass(1);
       await lone.receive(SNAPSHOT_REQUEST);
-      expect([lone.directoryEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
+      expect([lone.directoryEvents, lone.fences]).toEqual([["corrupt", "repaired"], []]);
       expect(lone.sent.filter(({ type }) => type === "snapshotChunk")).toMatchObject([{ handle: { slot: 2 } }]);
       expect(await remembered(disk)).toEqual(EVERYTHING);
     },
@@ -49,21 +49,21 @@ describe("a peer's request", () => {
     const { disk, lone, pass } = await storedMember();
     const catchUp = (from: number) =>
       lone.receive({ type: "paxos", message: { type: "catchUp", fromSlot: slot(from), gap: true } });
-    await DAMAGES[kind](disk, FILES["oldest segment"](disk));
+    await CORRUPTIONS[kind](disk, FILES["oldest segment"](disk));
     await catchUp(3);
     await pass(1);
     await catchUp(3);
-    expect([lone.directoryEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
+    expect([lone.directoryEvents, lone.fences]).toEqual([["corrupt", "repaired"], []]);
     expect(lone.sent.at(-1)).toMatchObject({ message: { type: "needsSnapshot" } });
   });
 });
 
 describe("a repair", () => {
-  async function foundDamage(file: keyof typeof FILES, kind: keyof typeof DAMAGES) {
+  async function foundCorruption(file: keyof typeof FILES, kind: keyof typeof CORRUPTIONS) {
     const stored = await storedMember();
-    await DAMAGES[kind](stored.disk, FILES[file](stored.disk));
+    await CORRUPTIONS[kind](stored.disk, FILES[file](stored.disk));
     await stored.pass(4);
-    expect(stored.lone.directoryEvents).toEqual(["damaged"]);
+    expect(stored.lone.directoryEvents).toEqual(["corrupt"]);
     return stored;
   }
 
@@ -72,13 +72,13 @@ describe("a repair", () => {
       lone.member.syncFailed(Object.assign(new Error(code), { code }));
       return lone.asksForRestart;
     };
-    expect(asks(await foundDamage("snapshot", "flipped"), "EIO")).toBe(false);
+    expect(asks(await foundCorruption("snapshot", "flipped"), "EIO")).toBe(false);
     expect(asks(await storedMember(), "ENOENT")).toBe(false);
     expect(asks(await storedMember(), "EIO")).toBe(true);
   });
 
   it("of a file that was only unreadable lets the process restart after a failed write", async () => {
-    const { lone } = await foundDamage("snapshot", "unreadable");
+    const { lone } = await foundCorruption("snapshot", "unreadable");
     lone.member.syncFailed(Object.assign(new Error("EIO"), { code: "EIO" }));
     expect(lone.asksForRestart).toBe(true);
   });
@@ -92,7 +92,7 @@ describe("a repair", () => {
     async (file, kind, expected) => {
       const outcomes = new Set<string>();
       for (let calls = 1, repaired = false; !repaired; calls++) {
-        const { disk, lone, pass } = await foundDamage(file, kind);
+        const { disk, lone, pass } = await foundCorruption(file, kind);
         void disk.crashAfter(calls);
         await pass(1);
         repaired = lone.directoryEvents.includes("repaired");
@@ -107,25 +107,25 @@ describe("a repair", () => {
   );
 
   it("keeps votes that wait for the disk when it begins, and votes that come later", async () => {
-    const { disk, lone, accept, pass } = await foundDamage("oldest segment", "zeroed");
+    const { disk, lone, accept, pass } = await foundCorruption("oldest segment", "zeroed");
     const sync = disk.hold(({ kind, path }) => kind === "datasync" && path.endsWith(".wal"));
     for (const at of [10, 11]) await accept(at, 7);
     await pass(1);
     await accept(12, 7);
     sync.release();
     await pass(1);
-    expect(lone.directoryEvents).toEqual(["damaged", "repaired"]);
+    expect(lone.directoryEvents).toEqual(["corrupt", "repaired"]);
     expect((await remembered(disk)).votes).toEqual(["8@3", "9@3", "10@3", "11@3", "12@3"]);
   });
 
   it("is completed by a member that stops", async () => {
-    const { disk, lone } = await foundDamage("snapshot", "zeroed");
+    const { disk, lone } = await foundCorruption("snapshot", "zeroed");
     await lone.member.stop();
     expect(await remembered(disk)).toEqual(EVERYTHING);
   });
 
   it("waits for space on a full disk", async () => {
-    const { disk, lone, pass } = await foundDamage("snapshot", "zeroed");
+    const { disk, lone, pass } = await foundCorruption("snapshot", "zeroed");
     disk.capacityBytes = disk.usedBytes;
     await pass(60);
     disk.capacityBytes = Infinity;
@@ -146,8 +146,8 @@ describe("a repair", () => {
     }
   }
 
-  async function failing(damage: keyof typeof DAMAGES, problem?: Problem | null, reports?: number) {
-    const stored = await foundDamage("snapshot", damage);
+  async function failing(corruption: keyof typeof CORRUPTIONS, problem?: Problem | null, reports?: number) {
+    const stored = await foundCorruption("snapshot", corruption);
     stored.disk.fail = ({ kind, path }) => kind === "write" && path.includes(".snap");
     await withPeers(stored, 30, problem, reports);
     return stored;
@@ -184,7 +184,7 @@ describe("a repair", () => {
   it("that succeeds makes up for earlier failures", async () => {
     const { disk, lone, pass } = await storedMember();
     for (const failures of [4, 5]) {
-      DAMAGES.zeroed(disk, FILES.snapshot(disk));
+      CORRUPTIONS.zeroed(disk, FILES.snapshot(disk));
       disk.fail = ({ kind, path }) => kind === "write" && path.includes(".snap") && lone.warnings.length < failures;
       await withPeers({ lone, pass }, 40);
     }
@@ -192,24 +192,24 @@ describe("a repair", () => {
   });
 
   it("ends when the log fails, so that the member can stop", async () => {
-    const { disk, lone, pass } = await foundDamage("oldest segment", "zeroed");
+    const { disk, lone, pass } = await foundCorruption("oldest segment", "zeroed");
     disk.fail = ({ kind, path }) => kind === "datasync" && path.endsWith(".wal");
     await pass(1);
     expect(lone.warnings).toHaveLength(1);
     await lone.member.stop();
   });
 
-  it("deletes a damaged segment even if a peer still needs it", async () => {
-    const { storage, lone, pass } = await foundDamage("oldest segment", "zeroed");
+  it("deletes a corrupt segment even if a peer still needs it", async () => {
+    const { storage, lone, pass } = await foundCorruption("oldest segment", "zeroed");
     storage.keepLog(slot(2));
     await pass(11);
-    expect(lone.directoryEvents).toEqual(["damaged", "repaired", "scrubbed"]);
+    expect(lone.directoryEvents).toEqual(["corrupt", "repaired", "scrubbed"]);
   });
 
-  it("becomes rare on a disk that damages every snapshot", async () => {
+  it("becomes rare on a disk that corrupts every snapshot", async () => {
     const { disk, lone, pass } = await storedMember();
     for (let second = 0; second < 300; second++) {
-      DAMAGES.zeroed(disk, FILES.snapshot(disk));
+      CORRUPTIONS.zeroed(disk, FILES.snapshot(disk));
       await lone.receive(SNAPSHOT_REQUEST);
       await pass(1);
     }

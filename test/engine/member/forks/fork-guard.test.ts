@@ -273,7 +273,7 @@ it.each([2, MAX_EPOCHS + 2])(
   },
 );
 
-it("damage does not make one side of a fork disposable", async () => {
+it("corruption does not make one side of a fork disposable", async () => {
   const { cluster, a, b, c } = await rolledBack();
   a.kill();
   await cluster.start(b, c);

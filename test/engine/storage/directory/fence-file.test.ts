@@ -13,7 +13,7 @@ it("keeps the first reason for a permanent fence, because later ones follow from
   expect(await readFence(disk.fileSystem(), DIRECTORY)).toEqual({ kind: "copied", reason: "the first" });
 });
 
-it.each(["forked", "corrupt"] as const)("no damage changes a %s fence, and a reset ends it", async (kind) => {
+it.each(["forked", "corrupt"] as const)("no corruption changes a %s fence, and a reset ends it", async (kind) => {
   const disk = new SimulatedDisk();
   await (await Boot.start(disk)).storage.close();
   await saveFence(disk.fileSystem(), DIRECTORY, { kind, reason: "why" });

@@ -15,7 +15,7 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
 it.runIf(process.platform === "linux")(
-  "a reread bypasses the page cache, which would hide damage",
+  "a reread bypasses the page cache, which would hide corruption",
   async ({ skip }) => {
     const path = join(directory, "one");
     await writeFile(path, "one");

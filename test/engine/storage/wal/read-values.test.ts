@@ -64,7 +64,7 @@ it("does not depend on the old copy of the last batch before a restart, whose sy
   await first.keep(accepted(2, 1, "two"));
   disk.kill();
   const second = await Boot.start(disk);
-  disk.damage(FIRST_SEGMENT, new Uint8Array(512), 1_024);
+  disk.corrupt(FIRST_SEGMENT, new Uint8Array(512), 1_024);
   expect([await read(second, 1, 2), await read(second, 2, 2)]).toEqual([["one"], ["two"]]);
 });
 
@@ -75,7 +75,7 @@ it.each([
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(accepted(1, 1, "one"));
-  disk.damage(FIRST_SEGMENT, bytes, position);
+  disk.corrupt(FIRST_SEGMENT, bytes, position);
   await expect(read(boot, 1, 1)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { offset: 512 } });
 });
 

@@ -4,30 +4,30 @@ import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
 import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
 import { readChecksummed } from "./log-segment.ts";
 
-/** An empty file with a file's name and this ending records its damage for all who list the archive. */
-export const DAMAGED = ".damaged";
+/** An empty file with a file's name and this ending records its corruption for all who list the archive. */
+export const CORRUPT = ".corrupt";
 /** The scrubber reads the archive once a day, within these bytes per millisecond. */
 const SCRUB = { everyMs: 86_400_000, slowest: 4, fastest: 4_000, filesPerStep: 16 };
 
-/** The result of `read`, or a message that names the damaged file. A store that fails proves no damage, and throws. */
-export function orDamage<T>(store: BackupStore, file: ArchiveFile, read: Promise<T>): Promise<T | string> {
+/** The result of `read`, or a message that names the corrupt file. A store that fails proves no corruption, and throws. */
+export function orCorruption<T>(store: BackupStore, file: ArchiveFile, read: Promise<T>): Promise<T | string> {
   return read.catch((error: unknown) => {
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_BAD_BACKUP") throw error;
     return isBackup(file) ? `${store.locate(file.name)}: ${error.message}` : error.message;
   });
 }
 
-export function markDamaged(store: BackupStore, { name }: ArchiveFile): Promise<void> {
-  return store.put(name + DAMAGED, new Uint8Array());
+export function markCorrupt(store: BackupStore, { name }: ArchiveFile): Promise<void> {
+  return store.put(name + CORRUPT, new Uint8Array());
 }
 
 /** Whether the file still has the digest in its name. Throws any error from the store. */
 export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<boolean> {
   if (isBackup(file)) return fileName(file, (await store.read(file.name, readDigest)) ?? "") === file.name;
-  return typeof (await orDamage(store, file, readChecksummed(store, file))) !== "string";
+  return typeof (await orCorruption(store, file, readChecksummed(store, file))) !== "string";
 }
 
-/** Reads all files again and again, from the newest on, and marks the damaged ones. */
+/** Reads all files again and again, from the newest on, and marks the corrupt ones. */
 export class Scrubber {
   #lastName = "";
   #notBeforeMs = -Infinity;
@@ -57,7 +57,7 @@ export class Scrubber {
         if (!isUnreadable(error) || idOf(file) === idOf(own)) throw error;
         this.#unreadable = { name: file.name, message: asSentence(error.message) };
       });
-      if (isSound === false) await markDamaged(store, file);
+      if (isSound === false) await markCorrupt(store, file);
       this.#lastName = file.name;
       this.#notBeforeMs += file.bytes / rate;
       // A full backup may be large, and merges wait for this step.

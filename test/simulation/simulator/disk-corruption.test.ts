@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { damageSomething } from "../../../src/simulation/simulator/disk-damage.ts";
+import { corruptSomething } from "../../../src/simulation/simulator/disk-corruption.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { accepted, BOOTSTRAP, Boot } from "../../engine/storage/fixtures.ts";
 
 const SLOTS = 12;
-const DAMAGES = 3_000;
+const CORRUPTIONS = 3_000;
 const NOTICED = ["SYNOD_ERR_CORRUPT", "SYNOD_ERR_FENCED"];
 
 /** A member's disk after a power loss: every slot was durable, and no end marker covers the last batch. */
@@ -20,7 +20,7 @@ async function usedDisk(random: SeededRandom): Promise<SimulatedDisk> {
   return disk;
 }
 
-/** How many slots the next boot finds. Null: it detects the damage. */
+/** How many slots the next boot finds. Null: it detects the corruption. */
 async function slotsFound(disk: SimulatedDisk): Promise<number | null> {
   try {
     return (await Boot.start(disk)).recovered.entries.length;
@@ -30,17 +30,17 @@ async function slotsFound(disk: SimulatedDisk): Promise<number | null> {
   }
 }
 
-it("causes only damage that a starting member detects, or that loses nothing durable (rule 14, corrupt disk)", async () => {
+it("causes only corruption that a starting member detects, or that loses nothing durable (rule 14, corrupt disk)", async () => {
   const random = new SeededRandom(1);
   const outcomes = new Map<number | null, number>();
   let disk = await usedDisk(random);
-  for (let damage = 0; damage < DAMAGES; damage++) {
-    if (damage % 50 === 0) disk = await usedDisk(random);
-    const damaged = disk.clone();
-    damageSomething(damaged, random);
-    const found = await slotsFound(damaged);
+  for (let corruption = 0; corruption < CORRUPTIONS; corruption++) {
+    if (corruption % 50 === 0) disk = await usedDisk(random);
+    const corrupt = disk.clone();
+    corruptSomething(corrupt, random);
+    const found = await slotsFound(corrupt);
     outcomes.set(found, (outcomes.get(found) ?? 0) + 1);
   }
   expect([...outcomes.keys()].toSorted()).toEqual([SLOTS, null].toSorted());
-  expect(outcomes.get(null)).toBeGreaterThan(DAMAGES / 2);
+  expect(outcomes.get(null)).toBeGreaterThan(CORRUPTIONS / 2);
 });

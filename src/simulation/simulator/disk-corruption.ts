@@ -6,10 +6,10 @@ import { isBlankSector } from "../../engine/storage/recovery/unwritten-space.ts"
 import type { SimulatedDisk } from "./simulated-disk.ts";
 
 /**
- * Flips one bit, or overwrites a sector with a copy of another. Returns whether there was anything to damage. A disk
+ * Flips one bit, or overwrites a sector with a copy of another. Returns whether there was anything to corrupt. A disk
  * that is `inUse` gets only flips, because a power loss can still change which batch is the last.
  */
-export function damageSomething(disk: SimulatedDisk, random: SeededRandom, inUse = false): boolean {
+export function corruptSomething(disk: SimulatedDisk, random: SeededRandom, inUse = false): boolean {
   if (random.chance(0.3) && flipInLastBatch(disk, random)) return true;
   const path = random.pickIfAny(disk.paths());
   const bytes = path === undefined ? new Uint8Array(0) : disk.contents(path);
@@ -19,7 +19,7 @@ export function damageSomething(disk: SimulatedDisk, random: SeededRandom, inUse
   const to = at - (at % SECTOR_BYTES);
   if (sector === null) flip(disk, path, at, random.below(8));
   else if (isBlankSector(sector, 0) && isOfLastBatch(disk, path, to)) flip(disk, path, at, 0);
-  else disk.damage(path, sector.subarray(0, bytes.length - to), to);
+  else disk.corrupt(path, sector.subarray(0, bytes.length - to), to);
   return true;
 }
 
@@ -57,7 +57,7 @@ export function zeroEndOfWal(disk: SimulatedDisk, random: SeededRandom): void {
   const kept = Math.max(...files.map(({ bytes }) => highestTag(bytes))) - random.integer(1, 30);
   for (const { path, bytes } of files)
     for (let at = 0; at < bytes.length; at += SECTOR_BYTES)
-      if (tagAt(bytes, at) > Math.max(kept, 0)) disk.damage(path, new Uint8Array(SECTOR_BYTES), at);
+      if (tagAt(bytes, at) > Math.max(kept, 0)) disk.corrupt(path, new Uint8Array(SECTOR_BYTES), at);
 }
 
 /** Picks an offset in a file. Usually one with data, because WAL files consist largely of zeros. */
@@ -80,7 +80,7 @@ function drawSector(disk: SimulatedDisk, random: SeededRandom): Uint8Array {
 }
 
 function flip(disk: SimulatedDisk, path: string, at: number, bit: number): void {
-  disk.damage(path, Uint8Array.of((disk.contents(path)[at] as number) ^ (1 << bit)), at);
+  disk.corrupt(path, Uint8Array.of((disk.contents(path)[at] as number) ^ (1 << bit)), at);
 }
 
 /**
@@ -102,7 +102,7 @@ function isWalFile(path: string): boolean {
   return dirname(path).endsWith(`/${WAL_DIRECTORY}`);
 }
 
-/** Tags count up from the start of a segment. Earlier damage to unused space can look like a tag, but does not fit. */
+/** Tags count up from the start of a segment. Earlier corruption of unused space can look like a tag, but does not fit. */
 function highestTag(bytes: Uint8Array): number {
   let highest = isBlankSector(bytes, 0) ? 0 : tagAt(bytes, 0);
   for (let at = 0; highest > 0 && at < bytes.length; at += SECTOR_BYTES)

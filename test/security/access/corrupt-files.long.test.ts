@@ -44,8 +44,8 @@ const TARGETS: readonly (readonly [path: string, files: Files])[] = [
   ...Object.keys(ETCD_FILES).map((path) => [path, ETCD_FILES] as const),
 ];
 
-/** Each function creates a damaged version of `text` at `path`. */
-const DAMAGES: Readonly<Record<string, (path: string, text: string) => Promise<unknown>>> = {
+/** Each function creates a corrupt version of `text` at `path`. */
+const CORRUPTIONS: Readonly<Record<string, (path: string, text: string) => Promise<unknown>>> = {
   empty: (path) => writeFile(path, ""),
   "cut in half": (path, text) => writeFile(path, text.slice(0, text.length / 2)),
   garbage: (path) => writeFile(path, Buffer.alloc(300, "\xff\x00{-", "latin1")),
@@ -56,7 +56,7 @@ const DAMAGES: Readonly<Record<string, (path: string, text: string) => Promise<u
   ...(process.getuid?.() === 0 ? {} : { unreadable: (path, text) => writeFile(path, text).then(() => chmod(path, 0)) }),
 };
 
-const root = await mkdtemp(join(tmpdir(), "synod-damaged-"));
+const root = await mkdtemp(join(tmpdir(), "synod-corrupt-"));
 afterAll(() => rm(root, { recursive: true, force: true }));
 /** The spy's own record is cleared whenever a test begins, although others still run. */
 const logged: string[] = [];
@@ -114,7 +114,7 @@ class Member {
     await this.#node?.stop();
   }
 
-  async damage(path: string, create: (typeof DAMAGES)[string]): Promise<void> {
+  async corrupt(path: string, create: (typeof CORRUPTIONS)[string]): Promise<void> {
     const text = await readFile(this.#path(path), "utf8").catch(() => KEY);
     await rename(this.#path(path), this.#path("intact"));
     await create(this.#path(path), text);
@@ -168,7 +168,7 @@ function isServed(url: string, body?: string, certificate: object = {}): Promise
 // Each case waits a second for the reload.
 vi.setConfig({ maxConcurrency: TARGETS.length });
 
-describe.each(Object.entries(DAMAGES))("a security file that is %s", (_, damage) => {
+describe.each(Object.entries(CORRUPTIONS))("a security file that is %s", (_, corruption) => {
   it.concurrent.each(TARGETS)("admits nobody new, at a reload and at the start: %s", async (path, files) => {
     const member = new Member(files);
     try {
@@ -176,7 +176,7 @@ describe.each(Object.entries(DAMAGES))("a security file that is %s", (_, damage)
       const intact = await member.admitted();
       expect(intact.filter((caller) => caller.includes("etcd"))).toEqual(files === RULES ? [] : ["etcd client"]);
       const { warnings } = member;
-      await member.damage(path, damage);
+      await member.corrupt(path, corruption);
       await until("the member warns", async () => (member.warnings > warnings ? null : "it has not"));
       expect(await member.admitted()).toEqual(intact);
       await member.stop();

@@ -1,11 +1,11 @@
 import type { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
-type Damage = (disk: SimulatedDisk, path: string) => void | Promise<void>;
+type Corruption = (disk: SimulatedDisk, path: string) => void | Promise<void>;
 
 /** Every way in which a file goes bad. */
-export const DAMAGES = {
-  flipped: (disk, path) => disk.damage(path, Uint8Array.of((disk.contents(path)[30] as number) ^ 4), 30),
-  zeroed: (disk, path) => disk.damage(path, disk.contents(path).fill(0), 0),
+export const CORRUPTIONS = {
+  flipped: (disk, path) => disk.corrupt(path, Uint8Array.of((disk.contents(path)[30] as number) ^ 4), 30),
+  zeroed: (disk, path) => disk.corrupt(path, disk.contents(path).fill(0), 0),
   truncated: async (disk, path) => (await disk.fileSystem().open(path, "write")).truncate(30),
   deleted: async (disk, path) => {
     await disk.fileSystem().remove(path);
@@ -18,9 +18,9 @@ export const DAMAGES = {
       return kind.startsWith("read") && [path, `${path}.tmp`].includes(used);
     };
   },
-} satisfies Record<string, Damage>;
+} satisfies Record<string, Corruption>;
 
-export const KINDS = Object.keys(DAMAGES) as (keyof typeof DAMAGES)[];
+export const KINDS = Object.keys(CORRUPTIONS) as (keyof typeof CORRUPTIONS)[];
 
 /** The segments that hold batches, oldest first. */
 export function usedSegments(disk: SimulatedDisk): string[] {
@@ -40,7 +40,7 @@ export const FILES = {
   reserve: (disk) => ending(disk, "reserve"),
 } satisfies Record<string, (disk: SimulatedDisk) => string>;
 
-/** Every file with every kind of damage. Zeros do not change a blank file. */
+/** Every file with every kind of corruption. Zeros do not change a blank file. */
 export const CASES = (Object.keys(FILES) as (keyof typeof FILES)[])
   .flatMap((file) => KINDS.map((kind) => [file, kind] as const))
   .filter(([file, kind]) => kind !== "zeroed" || !["next segment", "reserve"].includes(file));

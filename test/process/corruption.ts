@@ -41,7 +41,7 @@ export async function flipBit(directory: string, { file, at }: Place): Promise<v
 }
 
 /** Flips one bit in the written part of the first WAL segment. */
-export async function damageLog(directory: string): Promise<void> {
+export async function corruptLog(directory: string): Promise<void> {
   const log = (await filesOf(directory)).find(({ file }) => file.endsWith(".wal"));
   await flipBit(directory, { file: log?.file ?? "", at: 30 });
 }
