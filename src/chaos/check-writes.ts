@@ -17,8 +17,8 @@ interface Parts {
 
 /**
  * Raises a counter until `signal` is aborted, and prints the longest pause every few seconds. It waits out any outage.
- * Rejects with any error that a retry cannot mend. After a lost write it goes on, and rejects only at the end.
- * Otherwise Kubernetes would restart it, and the new log would say that nothing was lost.
+ * Rejects with any error that a retry cannot fix. After a lost write it goes on, and rejects only at the end. Otherwise
+ * Kubernetes would restart it, and the new log would say that nothing was lost.
  */
 export async function checkWrites(parts: Parts): Promise<void> {
   const { clock, signal, print } = parts;

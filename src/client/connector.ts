@@ -237,8 +237,8 @@ export class Connector {
   }
 
   /**
-   * If the token worked before, its renewal may just be late. A proxy that worked before may soon be mended. Watches
-   * and locks ride this out like any other outage.
+   * If the token worked before, its renewal may just be late. A proxy that worked before may soon be fixed. Watches and
+   * locks ride this out like any other outage.
    */
   #denied(error: SynodError): void {
     if (this.#wasAdmitted && ["SYNOD_ERR_UNAUTHENTICATED", "SYNOD_ERR_NO_UPGRADE"].includes(error.code)) return;

@@ -65,7 +65,7 @@ it("never says again that nothing was lost, and fails when it is stopped", async
   ]);
 });
 
-it("gives up on an error that a retry cannot mend", async () => {
+it("gives up on an error that a retry cannot fix", async () => {
   const error = new SynodError("SYNOD_ERR_FORBIDDEN");
   expect(await linesFor([1, error], [1])).toEqual(["failed with SYNOD_ERR_FORBIDDEN"]);
 });

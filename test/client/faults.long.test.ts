@@ -79,7 +79,7 @@ class Replicas extends Load {
 }
 
 async function injectFaults(cluster: Cluster, load: Replicas, endLeases: () => Promise<unknown>): Promise<void> {
-  for (const [fault, mend] of [
+  for (const [fault, heal] of [
     ["kill", "restart"],
     ["pause", "resume"],
     ["partition", "heal"],
@@ -89,7 +89,7 @@ async function injectFaults(cluster: Cluster, load: Replicas, endLeases: () => P
     const leader = await cluster.leader();
     await cluster[fault](leader);
     await load.goesOn();
-    await (mend === "heal" ? cluster.heal() : cluster[mend](leader));
+    await (heal === "heal" ? cluster.heal() : cluster[heal](leader));
     await endLeases();
   }
   await Promise.all(cluster.members.map((member) => cluster.restart(member)));

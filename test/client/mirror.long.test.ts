@@ -9,7 +9,7 @@ const FAULTS: Record<string, readonly [Step, Step]> = {
   "has no quorum": [(cluster) => cluster.partition("n1"), (cluster) => cluster.heal()],
 };
 
-it.for(Object.entries(FAULTS))("a mirror is not current while its member %s", async ([, [harm, mend]]) => {
+it.for(Object.entries(FAULTS))("a mirror is not current while its member %s", async ([, [harm, heal]]) => {
   await using cluster = await startCluster({ members: 3 });
   const writer = cluster.connect({ endpoints: cluster.endpoints.slice(1), timeoutMs: 60_000 });
   const mirror = await cluster.connect({ endpoints: cluster.endpoints.slice(0, 1), timeoutMs: 60_000 }).mirror("c/");
@@ -19,8 +19,8 @@ it.for(Object.entries(FAULTS))("a mirror is not current while its member %s", as
   await expect.poll(() => mirror.isCurrent).toBe(false);
   await writer.put("c/a", "new");
   await writer.put("elsewhere", "");
-  const mended = mend(cluster);
+  const healed = heal(cluster);
   await expect.poll(() => mirror.isCurrent, { interval: 1 }).toBe(true);
   expect(mirror.get("c/a")).toBe("new");
-  await mended;
+  await healed;
 });

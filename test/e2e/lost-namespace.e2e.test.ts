@@ -95,7 +95,7 @@ describe("a cluster whose namespace is deleted", () => {
   test("comes back with the same values", () => survive(() => createSecret().then(() => install())));
 
   test("waits for a late Secret, and for a bucket that cannot be read", () => {
-    const mend = async (): Promise<void> => {
+    const fix = async (): Promise<void> => {
       server.faults = { GET: Array<number>(10_000).fill(403) };
       await untilDegraded("The Secret s3 in spec.restoreFrom");
       await createSecret();
@@ -103,18 +103,18 @@ describe("a cluster whose namespace is deleted", () => {
       expect(cluster.pods).toEqual([]);
       server.faults = {};
     };
-    return survive(() => Promise.all([install(), mend()]));
+    return survive(() => Promise.all([install(), fix()]));
   });
 
   test("refuses the revision of an earlier restore", () => {
     const { revision } = cluster.resource.status?.origin ?? {};
-    const mend = async (): Promise<void> => {
+    const fix = async (): Promise<void> => {
       await createSecret();
       await untilDegraded("would leave out cluster");
       expect(cluster.pods).toEqual([]);
       await cluster.patchSpec({ restoreFrom: { revision: null } });
     };
-    return survive(() => Promise.all([install({ revision }), mend()]));
+    return survive(() => Promise.all([install({ revision }), fix()]));
   });
 
   test("says that it restores nothing over retained claims", async () => {

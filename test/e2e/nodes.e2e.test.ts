@@ -94,8 +94,8 @@ describe("three members on three nodes in three zones, under load", () => {
 
   test("survive a cut of the leader's zone", async () => {
     await survives("cut", async (leader) => {
-      const mend = await cutOff(cluster.pod(leader), "whole");
-      await reported("Ready", "MembersNotReady", leader).finally(mend);
+      const heal = await cutOff(cluster.pod(leader), "whole");
+      await reported("Ready", "MembersNotReady", leader).finally(heal);
     });
   });
 

@@ -63,7 +63,7 @@ it("the guide's rolling update changes the behaviour once all members have it", 
   await expect(start(old, "b")).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
 });
 
-it("a state that differs is mended once, then raises the alarm, and a rollback ends that", async () => {
+it("a state that differs is repaired once, then raises the alarm, and a rollback ends that", async () => {
   const cluster = await plan("a", "b", "c");
   const adding = (extra: number) =>
     defineMachine({ ...counter, apply: (state, by: number) => void (state.count += by + extra) });

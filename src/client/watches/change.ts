@@ -33,7 +33,7 @@ function decode<V>(view: View<V>, change: RawChange): Change<V> {
   return { type: "put", ...entryOf(view, key, record), revision, previous };
 }
 
-/** The write that mends a wrong value must not end the watch. */
+/** The write that fixes a wrong value must not end the watch. */
 function previousOf<V>(view: View<V>, { key, previous }: RawChange): Entry<V> | null {
   try {
     return previous && entryOf(view, key, previous);

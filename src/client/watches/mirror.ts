@@ -171,7 +171,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
 
   /** Before the first state, the caller gets the error instead. */
   #warn({ code, message, key }: SynodError): void {
-    // An operator needs the whole key to mend the value.
+    // An operator needs the whole key to fix the value.
     const { prefix } = this.#scope.namespace;
     const place = prefix === "" ? "" : ` in the namespace ${JSON.stringify(prefix)}`;
     const warning = new SynodError(code, `A mirror${place} stays at revision ${this.#revision}. ${message}`);

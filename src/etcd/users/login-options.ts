@@ -28,7 +28,7 @@ export interface Logins {
   readonly rootPassword: (() => Promise<string>) | null;
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. A bad password file only closes the port, because it can be mended later. */
+/** Throws `SYNOD_ERR_BAD_REQUEST`. A bad password file only closes the port, because it can be fixed later. */
 export async function readLogins(options: LoginOptions): Promise<Logins> {
   const { etcdBcryptCost: cost = BCRYPT_COST.default } = options;
   if (cost < BCRYPT_COST.min || cost > BCRYPT_COST.max)

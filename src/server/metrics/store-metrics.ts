@@ -32,7 +32,7 @@ const GAUGES = {
   archiverExpected: ["synod_archiver_expected", "1 from an archiver's first report until `synod backup forget`."],
   archiveContested: [
     "synod_archive_contested",
-    "1 while another timeline keeps a restore from giving this cluster's state. `synod backup choose` mends that.",
+    "1 while another timeline keeps a restore from giving this cluster's state. `synod backup choose` fixes that.",
   ],
 } as const;
 

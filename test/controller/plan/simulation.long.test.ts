@@ -7,7 +7,7 @@ import { SEED } from "../../harness/seed.ts";
 import { resource } from "./resource.ts";
 import { World } from "./world.ts";
 import { perform, Refused } from "./world-actions.ts";
-import { configure, deletePodsWithDeletedClaims, FAULTS, mendNodes } from "./world-faults.ts";
+import { configure, deletePodsWithDeletedClaims, FAULTS, repairNodes } from "./world-faults.ts";
 
 /** `SYNOD_PLAN_RUNS` sets the number of runs, `SYNOD_SEED` the first seed. */
 const RUNS = Number(process.env["SYNOD_PLAN_RUNS"] ?? 80);
@@ -101,7 +101,7 @@ function calmDown(world: World): void {
     paused: false,
     replicas: world.cluster.spec.replicas || world.random.pick([1, 3, 5]),
   });
-  mendNodes(world);
+  repairNodes(world);
   deletePodsWithDeletedClaims(world);
   for (let tick = 0; tick < CALM_TICKS; tick++) {
     world.tick();

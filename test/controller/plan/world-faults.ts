@@ -51,8 +51,8 @@ export const FAULTS: readonly Fault[] = [
   breakNodes,
   breakNodes,
   breakNodes,
-  mendNodes,
-  mendNodes,
+  repairNodes,
+  repairNodes,
   allowReplacement,
   deleteClaimOnly,
 ];
@@ -71,7 +71,7 @@ function breakNodes(world: World): void {
   }
 }
 
-export function mendNodes(world: World): void {
+export function repairNodes(world: World): void {
   world.brokenNodes.clear();
 }
 

@@ -6,12 +6,12 @@ import { resource } from "../plan/resource.ts";
 
 const failed = (message: string) => ({ terminated: { exitCode: 1, reason: "Error", message } });
 const again = { state: { running: {} }, lastState: failed("SYNOD_ERR_BUCKET: HTTP 403") };
-const mended = { ...again, state: { terminated: { exitCode: 0 } } };
+const fixed = { ...again, state: { terminated: { exitCode: 0 } } };
 
 it.each([
   ["tries again", 1, [{ containerStatuses: [again] }], /^SYNOD_ERR_BUCKET/],
   ["fails its first container", 1, [{ initContainerStatuses: [again] }], /^SYNOD_ERR_BUCKET/],
-  ["has passed its first container at last", 1, [{ initContainerStatuses: [mended] }], /^$/],
+  ["has passed its first container at last", 1, [{ initContainerStatuses: [fixed] }], /^$/],
   ["logs a secret", 1, [{ containerStatuses: [{ state: failed("sesame") }] }], /^(?!.*sesame).*exit code 1/],
   ["is about to start", 1, [{ phase: "Pending" }], /^$/],
 ])("describes a restore that %s", async (_, seconds, statuses, expected) => {

@@ -25,7 +25,7 @@ const PATIENCE_TICKS = 5;
  * How many ticks a diverged member gets to repair its state before a long log can fence it. Its log may already be long
  * when it restarts.
  */
-const MEND_TICKS = 600;
+const REPAIR_TICKS = 600;
 
 const OTHER_REPLAY =
   "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
@@ -100,7 +100,7 @@ export class StateHashCheck {
   /** How this member found that it contradicts a confirmed state. */
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
-  #hasMended = false;
+  #hasRepaired = false;
   #pausesApply = false;
 
   constructor(context: Needs, deps: StateHashCheckDeps) {
@@ -143,7 +143,7 @@ export class StateHashCheck {
     if (!this.#context.status.isDiverged) return true;
     const report = this.#links.get(peer)?.report;
     return (
-      !this.#hasMended && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot)
+      !this.#hasRepaired && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot)
     );
   }
 
@@ -183,7 +183,7 @@ export class StateHashCheck {
 
   /** A peer's snapshot has replaced the state, so the comparisons start again. */
   replaced(): void {
-    this.#hasMended ||= this.#context.status.isDiverged;
+    this.#hasRepaired ||= this.#context.status.isDiverged;
     this.#wrongBy = null;
     this.#differedAt = 0;
     this.#dissenters.clear();
@@ -198,9 +198,9 @@ export class StateHashCheck {
     for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
     this.#divergedTicks = this.#context.status.isDiverged ? this.#divergedTicks + 1 : 0;
     this.#settle();
-    this.#mend();
+    this.#repair();
     // A diverged member takes no snapshots, so its WAL keeps growing. Fence it before the disk is full.
-    if (this.#divergedTicks > MEND_TICKS && this.#deps.snapshots.taker.isOverdue)
+    if (this.#divergedTicks > REPAIR_TICKS && this.#deps.snapshots.taker.isOverdue)
       this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.status.isDiverged);
   }
@@ -260,7 +260,7 @@ export class StateHashCheck {
     this.#deps.status.setHashVerdict(VERDICTS[now]);
     this.#send(peers.all(), true);
     if (now === "sound") this.#pausesApply = false;
-    const staysOut = now === "wrong" && this.#hasMended;
+    const staysOut = now === "wrong" && this.#hasRepaired;
     if (this.#context.status.fence === null && (staysOut || (isOut(now) && !isOut(before))))
       parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);
   }
@@ -278,11 +278,11 @@ export class StateHashCheck {
    * Repairs a diverged state from the leader's snapshot. Applying pauses until the leader has a confirmed snapshot of a
    * later slot, because installing a snapshot must never move the state backwards.
    */
-  #mend(): void {
+  #repair(): void {
     const { applier, linkedLeader: leader, status, plan } = this.#context;
-    const mayMend = this.#standing === "wrong" && !this.#hasMended && status.fence === null;
+    const mayRepair = this.#standing === "wrong" && !this.#hasRepaired && status.fence === null;
     const othersServe = this.#isMajority((voter) => this.#standingOf(voter) === "sound");
-    this.#pausesApply = mayMend && othersServe && applier.waitingBytes < plan.aheadBytes;
+    this.#pausesApply = mayRepair && othersServe && applier.waitingBytes < plan.aheadBytes;
     if (this.#pausesApply && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
   }
 

@@ -5,7 +5,7 @@ import type { Fleet } from "./fleet.ts";
 
 const TURMOIL_MS = 30_000;
 const MAX_LOST_DISKS = 6;
-/** A member has reread its files and mended them after this time. */
+/** A member has reread its files and repaired them after this time. */
 const SCRUBBED_MS = 20_000;
 
 /** Power cuts, lost disks, cut links, and calls and saves that are slow or fail. */

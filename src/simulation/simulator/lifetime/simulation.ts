@@ -74,14 +74,14 @@ async function live(fleet: Fleet, size: number): Promise<Record<string, number>>
   const { random } = fleet.world;
   const counts = Object.fromEntries(EPISODES.map(({ name }) => [name, 0]));
   const bootstraps = new Bootstraps(fleet);
-  const mend = async (): Promise<void> => {
+  const repair = async (): Promise<void> => {
     while (!(await settle(fleet))) await bootstraps.bootstrapAgain();
   };
   const grows = random.chance(0.4);
   const peers = [..."abcdefghi"].slice(0, size).map((name) => ({ name, address: `${name}:1` }));
   if (grows) bootstrapAlone(fleet, peers);
   else await bootstrapTogether(fleet, peers);
-  await mend();
+  await repair();
   for (let left = random.integer(1, MAX_EPISODES); left > 0 && fleet.spares.length > IDS_PER_EPISODE; left--) {
     const cluster = fleet.current as LifetimeCluster;
     const { name, play } = random.pick(
@@ -91,10 +91,10 @@ async function live(fleet: Fleet, size: number): Promise<Record<string, number>>
     fleet.tell(`EPISODE ${name}`);
     counts[name] = (counts[name] ?? 0) + 1;
     await play(fleet, cluster, bootstraps);
-    await mend();
+    await repair();
   }
   if (size < 3) return counts;
-  if (grows) await initialMemberReturns(fleet).then(mend);
+  if (grows) await initialMemberReturns(fleet).then(repair);
   else await intrude(fleet);
   return counts;
 }

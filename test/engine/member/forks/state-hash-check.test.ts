@@ -225,7 +225,7 @@ it("a leader that may have diverged gives no result, and the alarm rises if the 
   expect(cluster.verdicts[2]).toBe("diverged !1 !3");
 });
 
-it("a member mends while the leader takes snapshots faster than they are confirmed", async () => {
+it("a member repairs its state while the leader takes snapshots faster than they are confirmed", async () => {
   const { cluster, a, c, add, deploy } = await running();
   await deploy(
     c,
@@ -247,7 +247,7 @@ it("a member takes no snapshot that only the leader vouches for", async () => {
   expect([snapshotsOf(a).length, totalOf(c)]).toEqual([1, 102]);
 });
 
-it("a rollback mends a second member that was updated in spite of the alarm", async () => {
+it("a rollback repairs a second member that was updated in spite of the alarm", async () => {
   const { cluster, a, b, c, add, deploy, outvote, totals } = await running();
   await outvote(c);
   await deploy(b, WRONG.result);
