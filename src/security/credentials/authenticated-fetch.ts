@@ -11,7 +11,10 @@ export interface FetchOptions {
   readonly signal?: AbortSignal;
 }
 
-/** As much of a `Response` as synod reads. Node.js takes longer to load that class than to start. */
+/**
+ * The part of a `Response` that synod reads. We avoid that class, because Node.js takes longer to load it than to
+ * start.
+ */
 export interface Fetched {
   readonly status: number;
   readonly headers: Pick<Headers, "get">;
@@ -23,18 +26,22 @@ export type Fetch = (url: string, options: FetchOptions) => Promise<Fetched>;
 
 type Open = (url: URL, signal: AbortSignal) => Promise<Dialed>;
 
-/** These say that the request was not executed. */
+/** The redirect statuses that mean that the request was not executed, so it is safe to send it again. */
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 307, 308]);
 const SEE_OTHER = 303;
 const MAX_REDIRECTS = 20;
-/** The same limit as in the global `fetch`. A caller that waits longer learns that its request was never sent. */
+/**
+ * The timeout for connecting, as in the global `fetch`. If it expires first, the caller learns that its request was
+ * never sent.
+ */
 const CONNECT_MS = 10_000;
 
 /**
- * Opens a connection for each request, and sends nothing before the server is checked. It follows no redirects.
+ * A `fetch` that opens a connection for each request, and sends nothing before the server is verified. It follows no
+ * redirects. For `handshakeMs`, see `dial`.
  *
- * The global `fetch` accepts no CA, and obeys NODE_USE_ENV_PROXY. A proxy can reach neither this machine nor the
- * network of the cluster. For `handshakeMs`, see `dial`.
+ * We cannot use the global `fetch`, because it accepts no CA and obeys NODE_USE_ENV_PROXY. A proxy can reach neither
+ * this machine nor the network of the cluster.
  */
 export function fetchWith(
   way: AnyCredentials | { readonly route: Route } = { route: {} },
@@ -46,7 +53,7 @@ export function fetchWith(
     fetched(await requestOver(open, new URL(url), options, signal), signal);
 }
 
-/** Follows redirects, because it has no secret to give away. */
+/** A `fetch` without credentials. Unlike `fetchWith`, it follows redirects, because it has no secret to leak. */
 export const fetchWithoutCredentials: Fetch = async (first, { signal = new AbortController().signal, ...options }) => {
   let url = new URL(first);
   for (let left = MAX_REDIRECTS; ; left--) {
@@ -60,7 +67,7 @@ export const fetchWithoutCredentials: Fetch = async (first, { signal = new Abort
   }
 };
 
-/** Chooses between the two: these keys, or else the default credentials, or else none. */
+/** A `fetch` that uses these cluster keys, or else the default credentials, or else no credentials. */
 export function defaultFetch(keys?: KeyRing | null): Fetch {
   const credentials = defaultCredentials(keys);
   return credentials === undefined ? fetchWithoutCredentials : fetchWith(credentials);
