@@ -322,7 +322,7 @@ export const DURABILITY: readonly Plant[] = [
       {
         file: "engine/storage/directory-storage.ts",
         replace: "      await snapshots.write(handle, chunks);\n",
-        by: "      await segments.truncate(handle.slot, log.syncedSegment);\n      await snapshots.write(handle, chunks);\n",
+        by: "      await segments.truncate(handle.slot, wal.syncedSegment);\n      await snapshots.write(handle, chunks);\n",
       },
     ],
   },
