@@ -7,18 +7,24 @@ export interface Greeting {
 
 /** A client looks for its own cluster for this long before it moves. An ordinary election takes less. */
 const PATIENCE_MS = 3_000;
-/** One endpoint can lead to several members. */
+/**
+ * Attempts beyond one for each endpoint, because one endpoint, such as a load balancer, can lead to several members.
+ */
 const EXTRA_ATTEMPTS = 3;
 
 /**
- * Decides which cluster a client uses. That is the first one that it meets, for as long as that one serves. Its
- * endpoints may lead to two clusters at once, and a mere failover must not carry it from one to the other.
+ * Decides which cluster a client uses: the first cluster that the client meets, for as long as that cluster serves. The
+ * endpoints may lead to two clusters at once, for example after a restore, and a mere failover must not switch between
+ * them.
  */
 export class ClusterChoice {
   readonly #endpoints: number;
   #id: string | null = null;
   #attempts = 0;
-  /** The first and the last attempt of this search that met a ready member of another cluster. */
+  /**
+   * An offer is an attempt to connect that met a ready member of another cluster. This has the numbers of the first and
+   * the last offer since the client last chose a member, and the time of the first.
+   */
   #offers: { readonly first: number; readonly last: number; readonly sinceMs: number } | null = null;
 
   constructor(endpoints: number) {
@@ -40,7 +46,7 @@ export class ClusterChoice {
    * Otherwise the last member of a lost cluster would keep its clients forever.
    */
   takes({ cluster, isReady }: Greeting): boolean {
-    // An idle client would not hear which cluster an empty member joins.
+    // This also refuses a member that has no cluster yet, because an idle client would not hear which one it joins.
     if (this.#id !== null && cluster !== this.#id) return false;
     const hasOffer = this.#offers !== null && this.#attempts - this.#offers.last < this.#endpoints + EXTRA_ATTEMPTS;
     if (hasOffer && !isReady) return false;
@@ -51,7 +57,7 @@ export class ClusterChoice {
   /** Whether to move to the cluster of a member that has refused the handshake. */
   movesTo({ cluster, isReady }: Greeting, nowMs: number): boolean {
     if (!isReady) return false;
-    // The time before the first offer does not count. The client itself may have been cut off.
+    // The wait counts from the first offer, because until then the client itself may have been cut off.
     const { first, sinceMs } = this.#offers ?? { first: this.#attempts, sinceMs: nowMs };
     this.#offers = { first, last: this.#attempts, sinceMs };
     if (this.#attempts - first < this.#endpoints || nowMs - sinceMs < PATIENCE_MS) return false;

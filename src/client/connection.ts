@@ -33,11 +33,14 @@ const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
 /** A member closes the connection at a larger message. The op, the id and the length take 9 bytes of it. */
 const MAX_COMMAND_BYTES = MAX_MESSAGE_BYTES - 9;
-/** For TCP, TLS and the upgrade: three round trips and no sync. */
+/** The timeout for TCP, TLS and the WebSocket upgrade, which take three round trips and no disk sync. */
 export const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 /** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
 export const PROBES_PER_PING = 5;
-/** The map of requests is copied after this many requests more than it holds, so a copy costs each request little. */
+/**
+ * The map of pending requests is copied now and then, to spare the garbage collector (see `LinkedQueue`). Between two
+ * copies come as many requests as the map holds, plus this number, so a copy costs each request little.
+ */
 const REQUESTS_PER_COPY = 64;
 const MAX_ID = 0xffffffff;
 

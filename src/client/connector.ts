@@ -124,7 +124,7 @@ export class Connector {
   }
 
   #connect(): void {
-    // Attempts that overlap without end would keep an idle process alive.
+    // An idle client makes one attempt at a time, because attempts that always overlap would keep the process alive.
     if (this.#opening.size > 0 && !this.#owner.isNeeded()) {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
       return;

@@ -6,7 +6,7 @@ import { inCallSpan } from "./tracing.ts";
 import { keyText } from "./values/key-text.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 
-/** These errors pass unchanged through an outer call, such as `withLock`. */
+/** The errors that already have their key and stack. An outer call, such as `withLock`, passes them on unchanged. */
 const traced = new WeakSet<SynodError>();
 
 /** Where a call came from. */
@@ -74,7 +74,10 @@ export async function traceCall<V, T>(
 const STACKS_PER_SECOND = 100;
 const budget = { second: 0, left: 0 };
 
-/** Capturing a stack costs as much as a whole call. Beyond this budget, an error names only callers that await it. */
+/**
+ * Capturing a stack trace costs as much as the call itself, so we capture at most `STACKS_PER_SECOND`. The errors of
+ * other calls get only V8's async stack.
+ */
 function mayCapture(): boolean {
   const second = Math.floor(systemClock.nowMs() / 1_000);
   if (second !== budget.second) Object.assign(budget, { second, left: STACKS_PER_SECOND });

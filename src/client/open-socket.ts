@@ -32,7 +32,10 @@ export function openSocket(
   return socket;
 }
 
-/** `ws` creates its request at once, so the request waits for its connection and its token. */
+/**
+ * Opens a WebSocket with credentials. `ws` creates its HTTP request at once, so the request is held back until its
+ * connection and its token are ready.
+ */
 function openWith(url: string, credentials: AnyCredentials, fail: Fail, options: SocketOptions): WebSocket {
   const closed = new AbortController();
   let connected = (_error: null, socket: Socket): void => {

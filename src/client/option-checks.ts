@@ -210,7 +210,7 @@ const twoLeases = (options: WithLeaseId<LockOptions>): string | false =>
   "With a shared lease, pass ttlMs and renewWhile to keepLease instead.";
 export const lock = unless(object<WithLeaseId<LockOptions>>(LOCK), twoLeases);
 
-/** A waiter reads twice as many keys. */
+/** The highest limit of a semaphore. It is bounded because a waiter reads twice that many keys. */
 const MAX_HOLDERS = 1_000;
 export const semaphore = unless(
   object<WithLeaseId<SemaphoreOptions>>({ ...LOCK, limit: integerFrom(1, MAX_HOLDERS) }, ["limit"]),
@@ -226,17 +226,17 @@ function setOf(name: Check<string>, most: number): Check<string[]> {
   };
 }
 
-/** Each lock uses one of the 128 steps of a fenced transaction. */
+/** The most locks in one `withLocks`. Each lock uses one of the 128 steps of a fenced transaction. */
 const MAX_LOCKS = 64;
 export const lockNames = setOf(nonEmptyText, MAX_LOCKS);
 
-/** A worker's list is one value, which all workers read at each join and leave. */
+/** The most partitions of one worker. Their list is one value, which all workers read at each join and leave. */
 const MAX_PARTITIONS = 1_024;
 const MAX_PARTITION_BYTES = 200;
 export const partitions = setOf(shortText(MAX_PARTITION_BYTES), MAX_PARTITIONS);
 
 const date = matching<Date>("a valid Date", (value) => Number.isFinite((value as Partial<Date> | null)?.getTime?.()));
-/** A shorter period is more likely a number of seconds. Every replica would then run every tick. */
+/** An `everyMs` below 1,000 was probably meant as seconds. Every replica would then run every tick. */
 const period = integerFrom(1_000);
 export const tick = object<TickOptions>(
   { ...ELECTION, everyMs: period, at: optional(date), catchUp: optional(boolean) },

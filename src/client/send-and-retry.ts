@@ -22,9 +22,12 @@ import type { Clock } from "../base/time/clock.ts";
 import { backgroundClock, keepProcessAlive, systemClock } from "../base/system/system-clock.ts";
 import { backOffMs } from "../base/time/back-off.ts";
 
-/** Lower than a member's limit for one connection, which leaves room for renewals. */
+/** The highest `maxOutstanding`. It is below a member's limit for one connection, to leave room for lease renewals. */
 export const MOST_OUTSTANDING = 4000;
-/** A renewal travels behind at most this much of other writes, and one more. That takes 3.4 s at 20 Mbit/s. */
+/**
+ * Limits the bytes of unanswered writes, which one write may exceed, because a lease renewal waits behind them on the
+ * connection. Sending this much takes 3.4 s at 20 Mbit/s.
+ */
 const OUTSTANDING_BYTES = 8 * 1024 * 1024;
 /** The limit on open calls, including those that wait their turn. */
 export const MAX_CALLS = 100_000;
@@ -32,11 +35,16 @@ export const MAX_CALLS = 100_000;
 const BACK_OFF = { firstMs: 10, mostMs: 250 };
 /** How long a client that closes waits for responses. Its sent requests can still take effect. */
 const CLOSE_GRACE_MS = 1000;
-/** A session is replaced after this rest, because the cluster may end it, and could then not recognize a retry. */
+/** A session that was idle for this long is replaced, because the cluster may end it and then not recognize a retry. */
 const SESSION_REST_MS = 60_000;
-/** A burst has ended after this pause. It is short, because it keeps a script alive that has nothing else to do. */
+/**
+ * A burst of writes has ended after this pause. The pause is short, because its timer keeps a finished script alive.
+ */
 const BURST_PAUSE_MS = 50;
-/** A retry runs again once the cluster has forgotten its idempotency key. The other half is for a slow last attempt. */
+/**
+ * The longest timeout of a write with an idempotency key, because a retry would execute again once the cluster has
+ * forgotten the key. Half of that window is left for a slow last attempt.
+ */
 const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
 /**
@@ -67,7 +75,7 @@ const TROUBLE: ReadonlySet<string> = new Set([
   "SYNOD_ERR_OUTCOME_UNKNOWN",
   "SYNOD_ERR_SESSION_EXPIRED",
 ]);
-/** So does a call that is given up after this time without a response. An earlier end says nothing about them. */
+/** A call that is aborted or times out counts as trouble with the cluster only if it has waited this long. */
 const UNANSWERED_MS = 100;
 /** A timeout mentions a refusal of at most this age. A refused call or watch tries again within this time. */
 const RECENT_REFUSAL_MS = 10_000;
@@ -94,12 +102,15 @@ export class Calls {
   readonly #timeoutMs: number;
   readonly #maxOutstanding: number;
   readonly #room = { limit: MAX_CALLS, used: 0 };
-  /** A client can have as many locks as watches, and `close` releases them all at once. */
+  /**
+   * The separate limit for renewals and releases of leases. It is `MAX_WATCHES`, because a client can hold that many
+   * locks, and `close` releases them all at once.
+   */
   readonly #leaseRoom = { limit: MAX_WATCHES, used: 0 };
   readonly #operations = new LinkedQueue<Operation>();
   /** Operations to send as soon as there is a connection. */
   readonly #urgent = new LinkedQueue<Operation>();
-  /** Operations that pause before a retry. They keep their room, or a long queue would undo the back-off. */
+  /** Operations that pause before a retry. They still count as outstanding, or queued calls would undo the back-off. */
   readonly #pausing = new Set<Operation>();
   /** Operations that wait for room on the connection. */
   readonly #waiting = new LinkedQueue<Operation>();
@@ -144,7 +155,10 @@ export class Calls {
     return this.#left.signal;
   }
 
-  /** Ends all that belongs to the old cluster. Even a write that was never sent can rest on a read from there. */
+  /**
+   * Ends the calls and watches that belong to the old cluster. That includes unsent writes, because they can depend on
+   * a read from the old cluster.
+   */
   #moved(from: string, to: string): void {
     const message = `Cluster ${to} has taken the place of cluster ${from}. Locks, watches and open writes do not carry over.`;
     const error = new SynodError("SYNOD_ERR_OTHER_CLUSTER", message, { cluster: to });
@@ -242,7 +256,7 @@ export class Calls {
       const stopListening =
         signal &&
         onAbort(signal, () => {
-          // With a `SynodError`, the client itself has lost interest, as when it releases a lock.
+          // An abort with a `SynodError` is no sign of trouble: it comes from the client, as when it releases a lock.
           if (!(signal.reason instanceof SynodError) && this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
           operation.abort(signal.reason, "The call was aborted.");
           this.#pumpLater();
@@ -323,7 +337,10 @@ export class Calls {
     this.#pumpLater();
   }
 
-  /** The calls of a burst often end together. Sending the next one at once would only make its outcome unknown. */
+  /**
+   * Sends the queued calls a moment later. The calls of a burst often time out or are aborted together, and a write
+   * that is sent just before its own end would get an unknown outcome.
+   */
   #pumpLater(): void {
     systemClock.defer(() => this.#pump());
   }
@@ -350,7 +367,7 @@ export class Calls {
 
   /** Assigns sequence numbers to as many writes as the session has room for. Opens a session if there is none. */
   #number(connection: ClientConnection): void {
-    // The wall clock also runs while the machine sleeps.
+    // Use the wall clock, because the monotonic clock stands still while the machine sleeps.
     const nowMs = this.clock.wallMs();
     if (nowMs - this.#sessionUsedMs > SESSION_REST_MS && this.#session?.isIdle === true) this.#closeSession();
     this.#sessionUsedMs = nowMs;
@@ -373,7 +390,8 @@ export class Calls {
         return this.#pump();
       }
       const error = errorOf(outcome) as SynodError;
-      // A full cluster opens no session, but deletes must work. A denied write gets an error that names its key.
+      // Some writes now go without a session: denied writes, so that each gets an error that names its key, and
+      // deletes, because a full cluster opens no session.
       const writes = this.#unnumbered.toArray();
       if (isDenial(outcome)) return this.#sendUnnumbered(writes);
       const deletes = error.code === "SYNOD_ERR_NO_SPACE" ? writes.filter(({ growsState }) => !growsState) : [];

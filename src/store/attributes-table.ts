@@ -24,7 +24,7 @@ export interface VersionedAttributes {
 
 const RECORD_KIND = 11;
 
-/** The table of member attributes is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
+/** This table is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
 export class AttributesTable implements StateTable, VersionedAttributes {
   readonly recordKind = RECORD_KIND;
   version = 0;

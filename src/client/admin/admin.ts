@@ -9,7 +9,10 @@ import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
 import { nextJoinStep } from "../../engine/membership/learner-promotion.ts";
 
-/** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
+/**
+ * The timeout of one call. It exceeds the time that a member spends on a change: finding the leader, and giving a new
+ * member the bootstrap record.
+ */
 const CALL_MS = 35_000;
 /** A member that responds with one of these errors no longer serves requests, but other members may. */
 const RETIRED: ReadonlySet<ErrorCode> = new Set(["SYNOD_ERR_LEFT", "SYNOD_ERR_FENCED"]);
@@ -128,7 +131,7 @@ export class AdminClient {
     for (;;) {
       const known = await this.members();
       const learner = known.members.find((member) => member.id === id);
-      // The caller has named one learner, so this never touches another.
+      // `nextJoinStep` sees only the learner that the caller has named, so that its step never touches another learner.
       const step = nextJoinStep({ id, name, address, bootstrapped: true }, learner === undefined ? [] : [learner]);
       if (step.type === "wasRemoved" && this.isConclusive(known))
         throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `${name} was removed before it could be promoted.`);

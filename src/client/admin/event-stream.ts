@@ -17,7 +17,7 @@ export interface StreamEvent {
 const MAX_PENDING_CHARS = 128 * 1024;
 /** A reader with a limited rate pauses after this many bytes. */
 const BURST_BYTES = 64 * 1024;
-/** For opening the connection: three round trips and no sync. */
+/** The timeout for opening the connection, which takes three round trips and no disk sync. */
 const DIAL_MS = 10_000;
 
 export interface FollowOptions {

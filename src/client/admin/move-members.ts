@@ -9,7 +9,7 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import { askIdentity, attempt } from "../../engine/calls/attempt.ts";
 import { MemberClient } from "../../engine/calls/member-client.ts";
 
-/** Longer than a member takes to check its peers. */
+/** The timeout of one call. It exceeds the time that a member takes to check its peers. */
 const CALL_MS = 5_000;
 const ATTEMPTS = 3;
 

@@ -72,7 +72,8 @@ export async function giveUp(context: LeaseContext, place: Place): Promise<void>
   const { clock } = context;
   const { lease, contender, shared } = place;
   if (!shared && contender.revision === 0) return atMost(clock, CANCEL_WAIT_MS, cancelGrant(context, place));
-  // A lost lease may still live, and keep the others waiting. But the cluster is probably away, so do not wait for it.
+  // A lost lease is revoked too, because it may still exist and block the waiters. The caller does not wait for that,
+  // because the cluster is probably unreachable.
   if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
   // Other locks have borrowed this lock's lease. The last of them ends it.
   if (!shared) void lease.close();

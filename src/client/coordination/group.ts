@@ -22,7 +22,10 @@ export class Group {
   readonly #name: string;
   readonly #signal: AbortSignal;
   #offer: Offer;
-  /** As of the last round. A write of the offer can fail, or an older one can overtake it. */
+  /**
+   * The workers whose keys had `stayed` set in the last round. This can differ from our own offer, because the write of
+   * an offer can fail, or be overtaken by an older write.
+   */
   #stayers: readonly LeaseId[] = [];
 
   constructor(raw: RawClient, name: string, offer: Offer, signal: AbortSignal) {
@@ -48,7 +51,7 @@ export class Group {
           if (last === undefined) continue;
           round = last.revision;
           const share = (await this.#sharesAt(round)).get(worker.lease.id);
-          // The worker's key is gone. Its functions must hear of a loss, not of a handover.
+          // Without a share, the worker's key is gone. The check makes its functions see a lost lock, not a handover.
           if (share === undefined) await worker.check();
           else if (!signal.aborted) onShare(share);
         }
@@ -59,7 +62,10 @@ export class Group {
     });
   }
 
-  /** A dead worker blocks its share for one TTL. So a worker must last that long before it gets one. */
+  /**
+   * Sets `stayed` in the worker's key after one TTL. Only then does the worker take partitions from others, because a
+   * worker that dies blocks its partitions for one TTL.
+   */
   async #stay(worker: Lock): Promise<void> {
     const { clock, events } = this.#raw.calls;
     for (;;) {
@@ -71,7 +77,7 @@ export class Group {
     }
   }
 
-  /** Rewrites the worker's key. Resolves with a revision that is not after that. */
+  /** Rewrites the worker's key, which begins a round. Resolves with a lower bound of that write's revision. */
   async #beginRound(worker: Lock): Promise<number> {
     const signal = this.#signal;
     const { revision } = await this.#raw.range({ key: worker.key }, { limit: 1, only: "count", signal });
@@ -81,7 +87,7 @@ export class Group {
 
   async #sharesAt(revision: number): Promise<Map<LeaseId, string[]>> {
     const [workers, locks] = await Promise.all([this.#read("worker", revision), this.#read("partition", revision)]);
-    // A partition with a waiter is already on its way, so it costs nothing to send it elsewhere.
+    // A partition whose lock has a waiter counts as unowned: it is moving anyway, so reassigning it costs nothing.
     const owners = new Map<string, LeaseId | null>();
     for (const { id, lease } of locks) owners.set(id, owners.has(id) ? null : lease);
     const candidates = workers

@@ -16,7 +16,10 @@ export interface Attempt {
   readonly attempt: number;
 }
 
-/** These words have one length. So a quota that admits the start of a run also admits its end. */
+/**
+ * The outcomes of a run. All have seven letters, so that a quota with room for the record of a run's start also has
+ * room for that of its end.
+ */
 const OUTCOMES = ["unknown", "success", "failure"] as const;
 
 export interface TickRecord extends Attempt {
@@ -33,10 +36,15 @@ type Series = readonly [first: number, last: number];
 
 /** How long a caller that must end still tries to record a finished run. Kubernetes gives a pod 30 s. */
 export const RECORD_MS = 20_000;
-/** Beyond this, the oldest gap is closed, and its ticks count as begun. */
+/**
+ * How many series a record keeps. Beyond that, the oldest two are joined, and the ticks between them count as begun.
+ */
 const MAX_SERIES = 16;
 
-/** Each scheduler fires by its own clock, so the times of one tick are close even if the clocks are not. */
+/**
+ * Whether `at` belongs to a later tick than `other`. Half a period is enough tolerance even with skewed clocks, because
+ * each scheduler fires when its own clock shows the tick's time.
+ */
 export function isLater(at: number, other: number, periodMs: number): boolean {
   return at - other > periodMs / 2;
 }
@@ -77,7 +85,7 @@ export class LastTick {
     this.#periodMs = periodMs;
     this.#lock = lock;
     this.#scope = scope;
-    // Under `name/`, etcd's clients would take it for a holder that never leaves.
+    // The record is not under `name/`, because etcd's clients would take it for a lock holder that never leaves.
     this.#key = ownKey(`${lock.name}.last-tick`);
   }
 
@@ -139,7 +147,10 @@ export class LastTick {
     );
   }
 
-  /** It also replaces the start of a later attempt. Otherwise replicas that all outlast their TTL would take turns. */
+  /**
+   * Replaces the record of a tick's start with `end`, even if a later attempt wrote that start. Otherwise replicas
+   * whose jobs all outlast their TTL would repeat the tick one after another.
+   */
   async #replaceStart(end: TickRecord, signal: AbortSignal): Promise<void> {
     const [{ raw }, key] = [this.#scope, this.#key];
     const then = [{ put: key, value: RECORD.encode(end, "tick") }];

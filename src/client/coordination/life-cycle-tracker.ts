@@ -2,7 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Cancel, Clock } from "../../base/time/clock.ts";
 import { onAbort, untilAborted } from "../../base/time/abort-signals.ts";
 
-/** A drain that takes this long gets a warning. Kubernetes kills a pod after 30 s by default. */
+/** A drain that takes this long gets a warning, well before Kubernetes kills the pod (after 30 s by default). */
 export const SLOW_DRAIN_MS = 10_000;
 /** The longest time between two reminders. */
 const REMIND_MS = 60_000;
@@ -15,14 +15,16 @@ export interface Holder {
   blocksOthers(): Promise<boolean>;
 }
 
-/** All that one client holds or waits for, and the stages in which `close` ends it. */
+/**
+ * Tracks the locks and registrations that one client holds or waits for, so that `close` can drain and release them.
+ */
 export class LifeCycleTracker {
   readonly #warn: (error: SynodError) => void;
   readonly #clock: Clock;
   readonly #unreleased = new Set<Promise<void>>();
   readonly #running = new Set<Holder>();
   #delays = 0;
-  // The stages, in their order.
+  // The stages of closing a client, in order.
   readonly #closing = new AbortController();
   readonly #drained = new AbortController();
   readonly #closed = new AbortController();
@@ -68,7 +70,7 @@ export class LifeCycleTracker {
   }
 
   started(task: Holder): void {
-    // An inner lock can arrive just after its outer function has returned.
+    // Refuse a task after the drain. A nested lock can be acquired just after its outer function has returned.
     this.#drained.signal.throwIfAborted();
     this.#running.add(task);
   }

@@ -40,7 +40,8 @@ export class LifeCycle {
   }
 
   get state(): HoldState {
-    // A listener could come too late: the function's own listeners on that signal may ask for the state.
+    // The signal is checked here, not in a listener, because the function's own abort listeners could run first and ask
+    // for the state.
     if (this.stop.signal.aborted) this.#enter("draining");
     return this.#state;
   }

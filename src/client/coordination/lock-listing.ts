@@ -2,7 +2,7 @@ import type { LeaseId } from "../../api/types.ts";
 import { lockNameOf } from "./lock-keys.ts";
 import { partOf, type RecipePart } from "./recipe-names.ts";
 
-/** Thousands of locks can share a lease, and each would name all the others. */
+/** How many other locks on the same lease are listed for one lock. Thousands of locks can share a lease. */
 const MAX_COMPANIONS = 10;
 const inNaturalOrder = new Intl.Collator("en", { numeric: true }).compare;
 

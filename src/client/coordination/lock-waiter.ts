@@ -52,8 +52,8 @@ export class Contender {
   #revision = 0;
   #mayHaveJoined = Promise.resolve(false);
   /**
-   * Those that were ahead when the key was created. Used once: after an error, the revision may be too old to watch
-   * from.
+   * The contenders that were ahead when the key was created. Used only once, because after an error their revision may
+   * be too old to watch from.
    */
   #found: Ahead | null = null;
 
@@ -159,8 +159,9 @@ export class Contender {
   }
 
   /**
-   * No condition can tell a plain lock's keys from data, so a semaphore reads them. The read after its write decides,
-   * because no lock can join from then on. The read before it keeps a wrong call from turning the lock's users away.
+   * Throws if the semaphore's name is in use as a plain lock. That takes a read, because no transaction condition can
+   * tell a lock's keys from data. It runs before the semaphore's write, so that a wrong call does not turn the lock's
+   * users away. It runs again after the write, which is decisive because no lock can join from then on.
    */
   async #refuseBesideLock(signal: AbortSignal): Promise<void> {
     const { name, limit } = this.#options;

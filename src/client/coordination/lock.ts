@@ -44,7 +44,10 @@ export class Lock {
     return this.#place.contender.revision;
   }
 
-  /** Other locks may borrow it. If it is this lock's own, they drain at its release, and are lost with it. */
+  /**
+   * The lock's lease, which other locks may borrow. If this lock owns the lease, the borrowers drain when this lock is
+   * released, and are lost when it is lost.
+   */
   get lease(): KeptLease {
     return this.#place.lease;
   }
@@ -121,7 +124,7 @@ export class Lock {
       this.#gone();
     } catch (error) {
       if (signal.aborted) return;
-      // An access rule may allow no further watch.
+      // The watch failed, for example at an access rule's limit on watches. Check the key after each renewal instead.
       onRetry(error as SynodError);
       this.#cleanUp.push(this.onRenewed(() => void this.check()));
     }
@@ -132,7 +135,7 @@ export class Lock {
     this.#deleted = true;
     this.#lose(new SynodError("SYNOD_ERR_LOCK_LOST", "The key of the lock was deleted, or its lease has ended."));
     if (!this.#place.shared && !this.lease.keys.isEmpty) this.lease.lose(this.lost.reason.message);
-    // A key that somebody has overwritten no longer ends with the lease, and would let fenced writes through.
+    // Delete the key explicitly: if somebody has overwritten it, it outlives the lease and lets fenced writes through.
     if (!this.#place.shared) this.#place.contender.leave().catch(() => {});
     void this.release();
   }

@@ -24,7 +24,9 @@ export interface LockedTaskOptions extends AcquireOptions {
 const WARN_AFTER_MS = 2_000;
 /** After a function has failed, a healthy cluster answers a read within this time. */
 const PROBE_MS = 2_000;
-/** Older trouble explains no failure. A leader can run for months. */
+/**
+ * An outage explains a function's failure only for this long afterward, because a leader's function can run for months.
+ */
 const RECENT_MS = 60_000;
 const MAX_CAUSES = 10;
 const AFTER_LOSS = "Its lock is lost, so another process may do the same work. Return when its signal is aborted.";
@@ -96,7 +98,8 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   async #examine(thrown: unknown): Promise<void> {
     const lock = this.#lock as Lock;
     if (this.#isStop(thrown)) this.interruption ??= "stop";
-    // The refusal of a fenced write can overtake the news of the loss. And only a call finds a silent cluster.
+    // Ask the cluster, because a fenced write can be refused before the client learns that the lock is lost, and
+    // because only a call detects a silent cluster.
     if (this.interruption === null) await lock.check({ timeoutMs: PROBE_MS });
     await lock.confirm().catch(() => {});
     if (this.hadTrouble) this.interruption ??= "trouble";
@@ -114,7 +117,9 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     return error === reason || (error.code !== undefined && error.code === reason?.code);
   }
 
-  /** The refusal of a fenced write can overtake the news of the loss. This fetches that news. */
+  /**
+   * Checks the lock after a refused fenced write, because the refusal can arrive before the client learns of the loss.
+   */
   async checkAfterRefusal(thrown?: unknown): Promise<void> {
     if (this.#scope.raw.fencedOutMs >= this.#startMs || hasCause(thrown, ({ code }) => code === "SYNOD_ERR_LOCK_LOST"))
       await this.#lock?.check({ timeoutMs: PROBE_MS });
@@ -136,7 +141,8 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
 
   async #wait(): Promise<Lock> {
     const { coordination, holders } = this.#scope;
-    // In every deadlock, somebody waits against the order of the names. Those who keep that order need no warning.
+    // A deadlock needs somebody who nests locks against the order of their names, such as "a" inside "b". So only such
+    // waits can get a warning.
     const suspects = holders.filter(({ name }) => name >= this.name);
     const suspect = (): void => suspects.forEach((outer) => void this.#warnOfDeadlock(outer));
     const stopReminding = suspects.length > 0 ? coordination.lifeCycles.remind(WARN_AFTER_MS, suspect) : null;
@@ -150,7 +156,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     }
   }
 
-  /** The keys do not show what other processes hold while they wait. So this is a suspicion, and fails no call. */
+  /** Warns of a possible deadlock. It fails no call, because the keys do not show what other waiting processes hold. */
   async #warnOfDeadlock(outer: Holder): Promise<void> {
     if (!(await outer.blocksOthers()) || this.state !== "waiting") return;
     const [held, wanted] = [JSON.stringify(outer.name), JSON.stringify(this.name)];

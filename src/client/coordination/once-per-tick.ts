@@ -10,9 +10,14 @@ import { whileLeading } from "./while-leading.ts";
 
 export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown;
 
-/** A tick that kills each process that runs it must not block all later ones. */
+/**
+ * Limits the attempts at one tick, so that a tick that kills each process that runs it does not block all later ticks.
+ */
 const MAX_ATTEMPTS = 5;
-/** With `catchUp`, ticks pile up during an outage, and behind a job that takes longer than its period. */
+/**
+ * Limits the ticks of one job that wait in a process. With `catchUp`, they pile up during an outage, and behind a job
+ * that takes longer than its period.
+ */
 const MAX_WAITING = 100;
 
 /** Waits for the job's lock, and runs the tick unless another process has. Resolves with whether this one ran it. */
@@ -29,7 +34,7 @@ export async function oncePerTick<V>(
   const stop = new EitherSignal(scope.ended, options.signal, tick.overtaken);
   let hasStarted = false;
   try {
-    // An outage reorders the lock's queue. This one keeps the ticks of a process in order.
+    // A local queue keeps the ticks of this process in order, because an outage can reorder the lock's queue.
     await scope.limiter.take(`ticks of ${JSON.stringify(fullName)}`, MAX_WAITING, stop.signal, () => {
       hasStarted = true;
       return whileLeading(scope, name, (lock, fenced) => tick.runIfDue(lock, fenced), {
@@ -108,7 +113,8 @@ class Tick<V> {
       else warnSkipped(scope, lock.name, last.at, problem);
     }
     if (record.hasBegun(at)) return;
-    // A scheduler that waits for each call sends no later tick. Each such replica would add a stale run to a slow one.
+    // A tick is also stale if an earlier run blocked it for over a period. `overtaken` misses that case if the
+    // scheduler awaits each call, because such a scheduler sends no later tick.
     const blockedMs = Math.min(last?.savedAt ?? 0, Date.now()) - this.#calledAt;
     const isStale = this.overtaken.aborted || record.hasBegunAfter(at) || blockedMs > everyMs;
     if (isStale && !catchUp) this.warnStale(scope, lock.name);
@@ -147,7 +153,8 @@ class Tick<V> {
   /** Whether the tick must be tried again after this error of its job. */
   async #isInterruption(error: unknown, { ended, task }: HeldScope<V>): Promise<boolean> {
     await task.checkAfterRefusal(error);
-    // The outer client refuses new locks during `close`. That must not cost a deploy its tick.
+    // During `close`, the outer client refuses new locks. A job that fails for that reason counts as interrupted, so
+    // that a deployment does not lose a tick.
     if (ended.aborted || hasCause(error, (each) => task.isReasonToStop(each))) return true;
     const isRetryable = hasCause(error, (each) => each instanceof SynodError && each.retryable);
     if (isRetryable) task.interruption ??= "trouble";

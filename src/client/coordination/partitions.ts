@@ -47,7 +47,7 @@ export class PartitionWorker<V> {
   /** Joins the group, and again after each loss. Settles when it has left and all its functions have returned. */
   async share(partitions: readonly string[]): Promise<void> {
     const offer = { value: this.#options.value, partitions: [...partitions] };
-    // This does not wait for the drains. So the worker leaves or rejoins at once, however slow one partition is.
+    // `takePart` does not wait for its partitions to drain, so a slow partition cannot delay leaving or rejoining.
     const takePart: Work<V, void> = (worker, { raw, namespace, ended }) =>
       new Group(raw, namespace.prefix + this.#name, offer, ended)
         .follow(worker, (share) => this.#runOnly(new Set(share), worker.lease))
@@ -67,7 +67,7 @@ export class PartitionWorker<V> {
       if (earlier?.stop.signal.aborted === false) continue;
       const stop = new EitherSignal(this.#scope.ended, this.#options.signal, lease.closing);
       const run = async (): Promise<void> => {
-        // A function that has lost its lock may still run.
+        // The partition's earlier function may still run after it has lost its lock.
         await earlier?.done;
         await this.#keepRunning(partition, lease.id, stop.signal);
         if (this.#runs.get(partition)?.stop === stop) this.#runs.delete(partition);
@@ -76,7 +76,10 @@ export class PartitionWorker<V> {
     }
   }
 
-  /** Never rejects. If an error ended the worker, one bad partition would move on and end all the others too. */
+  /**
+   * Runs a partition's function again whenever it ends early. Never rejects: if an error ended the worker, one bad
+   * partition would move from worker to worker and end them all.
+   */
   async #keepRunning(partition: string, lease: LeaseId, signal: AbortSignal): Promise<void> {
     const { clock } = this.#scope.raw.calls;
     const name = partName(this.#name, "partition", partition);

@@ -38,7 +38,7 @@ export async function readQueue(
   });
   const queue = contendersIn(items, name);
   if (!more || queue.length === count) return { revision, queue };
-  // Other leased keys lie among the contenders, and a member cannot tell them apart.
+  // The page held leased keys that are not contenders. A member cannot filter those out, so read the whole range.
   const found: RangeItem[] = [];
   const pages = pagesOf(client, { ...range, revision, only: "keys", leasedOnly: true }, (query) =>
     client.range({ start: query.start, end: query.end }, { ...options, ...query, consistency: "linearizable" }),

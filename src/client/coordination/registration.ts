@@ -145,7 +145,7 @@ export class RegisteredKey extends LifeCycle {
       this.#yieldTo(owner);
     }
     await client.untilChanged(range, revision, signal).catch(async (error: unknown) => {
-      // Without room for a watch, the key is still good. Ending its lease would make it come and go.
+      // If the quota allows no further watch, poll instead. Ending the lease would make a good key come and go.
       if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
       onRetry(error);
       await pause(clock, AGAIN_MS, signal);

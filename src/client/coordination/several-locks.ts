@@ -30,7 +30,7 @@ export async function withLocks<V, T>(
   const { clock } = scope.raw.calls;
   const sorted = names.toSorted();
   const endMs = clock.nowMs() + (options.waitMs ?? Infinity);
-  // A drain does not end the wait for an inner lock by itself.
+  // The waits for nested locks need this signal, because a drain alone does not end them.
   const stop = new EitherSignal(endOfWork(scope), options.signal);
   let hasStarted = false;
   const takeNext = (outer: Scope<V>, taken: Taken, borrowed: Pick<typeof options, "lease"> = {}): T | Promise<T> => {

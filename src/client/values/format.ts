@@ -99,7 +99,7 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
   };
 }
 
-/** A schema may add defaults. */
+/** Whether `whole` has all fields of `part`. It may have more, because a schema can add defaults. */
 function contains(whole: unknown, part: unknown): boolean {
   if (typeof part !== "object" || part === null || typeof whole !== "object" || whole === null) return whole === part;
   return Object.entries(part).every(([name, each]) => contains(Reflect.get(whole, name), each));

@@ -66,7 +66,7 @@ export async function executeWhole<T>(
     const whole = result.repeated ? await readAgain(transaction, result, (query) => raw.read(query, options)) : result;
     return present(whole, result.repeated);
   } catch (cause) {
-    // Any other code would tell the caller that nothing was changed.
+    // The error becomes `SYNOD_ERR_RESULT_LOST`, because any other code would tell the caller that nothing changed.
     const { revision, succeeded } = result;
     const message = `The transaction was executed, but what it read cannot be returned. ${String(cause)}`;
     throw Object.assign(new SynodError("SYNOD_ERR_RESULT_LOST", message, { revision, succeeded }), { cause });

@@ -49,7 +49,7 @@ export async function update<V>(
     }
   };
   try {
-    // Side by side, n updates of one process would need about n² attempts.
+    // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
     return await limiter.take(`updates of ${JSON.stringify(keyText(key))}`, MAX_CALLS, late.signal, attempts);
   } finally {
     cancelTimeout();

@@ -34,7 +34,7 @@ export async function* currentAndLater<V>(scope: Scope<V>, request: LiveRequest,
   }
 }
 
-/** The loop reads the pages at its own speed, so they need no buffer. */
+/** Yields the existing keys, and then their changes. Pages need no buffer, because each is read when the loop asks. */
 async function* readAndFollow<V>(
   scope: Scope<V>,
   request: LiveRequest,

@@ -47,7 +47,7 @@ export async function startMirror<V>(
 ): Promise<Mirror<V>> {
   const { signal } = options;
   const keys = scope.namespace.range(range, options);
-  // The watch would wait for a cluster without any time limit.
+  // This read makes the call time out if the cluster is unreachable. The watch alone would wait forever.
   await scope.raw.read({ ...keys, type: "range", revision: 0, limit: 1, only: "count" }, options);
   const catchUp = new CatchUp(scope, keys);
   const watch = new Watch({ ...scope, format: BYTES }, range, { ...options, current: true, previous: false }, catchUp);
@@ -169,7 +169,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
     }
   }
 
-  /** Before the first state, the caller gets the error instead. */
+  /** Warns that the mirror is stuck. Before the mirror's first state, the caller gets the error instead. */
   #warn({ code, message, key }: SynodError): void {
     // An operator needs the whole key to fix the value.
     const { prefix } = this.#scope.namespace;

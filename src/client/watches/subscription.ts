@@ -124,7 +124,8 @@ export class Subscription {
 
   #ended(connection: ClientConnection, error: SynodError): void {
     this.#events.interrupted();
-    // The quota counts on each member, so a failover can exceed it although nobody has added a watch.
+    // A watch that has begun also retries after a quota error. Each member counts the quota separately, so a failover
+    // can exceed it although nobody has added a watch.
     const lacksRoom = error.code === "SYNOD_ERR_BUSY" || (error.code === "SYNOD_ERR_QUOTA" && this.#hasBegun);
     if (!lacksRoom && !error.kind.retryable && error.code !== "SYNOD_ERR_FENCED") {
       this.#state = "stopped";

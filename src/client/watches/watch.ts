@@ -110,7 +110,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
     for await (const part of this.#each((each) => [each])) {
       if (changes.length > 0 && revision < part.revision) {
         if (part.isRead) {
-          // Reads that are interrupted again and again must not pile up.
+          // Keep only the last change of each key, so that repeatedly interrupted reads do not pile up.
           changes = [...new Map(changes.map((change) => [change.key, change])).values()];
         } else {
           // A revision that looked incomplete has turned out to have no more changes.

@@ -11,7 +11,7 @@ export const MAX_SCENARIO_MEMBERS = 9;
 /** A simulated lifetime needs more ids, because each lost disk takes one. */
 export const MAX_MEMBER_IDS = 59;
 
-/** Computed once, because checkers need them for every record. */
+/** The member ids by number. Computed once, because checkers need them for every record. */
 const MEMBER_IDS = Array.from({ length: MAX_MEMBER_IDS }, (_, index) =>
   memberId(index < MAX_SCENARIO_MEMBERS ? String(index + 1).repeat(32) : String(index + 1).padStart(32, "a")),
 );

@@ -29,7 +29,7 @@ export interface Bounds {
   readonly catchUpMs: number;
 }
 
-/** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the run's latency profile. */
+/** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the latency profile. */
 export function boundsFor({ stepMs, latencyProfile }: Pick<Plan, "stepMs" | "latencyProfile">): Bounds {
   const transferMs = slowestStepMs(latencyProfile, BACKLOG_BYTES) - slowestStepMs(latencyProfile, 0);
   return {

@@ -8,7 +8,7 @@ const YEAR_MS = 365.25 * 86_400_000;
 /** The computer's own clock. It has its own offset and rate, and jumps ahead when the computer was suspended. */
 export class ComputerClock {
   readonly #world: World;
-  /** Its rate relative to simulated time. */
+  /** The clock's rate relative to simulated time. */
   readonly #rate: number;
   #offsetMs: number;
 
@@ -22,7 +22,10 @@ export class ComputerClock {
     return this.#offsetMs + this.#world.nowMs * this.#rate;
   }
 
-  /** Nothing may depend on it, so it is always wrong. The offset makes each computer jump at other moments. */
+  /**
+   * The wall clock. It is wrong on purpose and jumps between years, because nothing may depend on it. The offset makes
+   * each computer jump at other moments.
+   */
   get wallMs(): number {
     const { nowMs } = this;
     const year = WALL_YEARS[Math.floor(nowMs / WALL_JUMP_EVERY_MS) % WALL_YEARS.length] as number;

@@ -38,9 +38,9 @@ export interface ComputerOwner {
   fenced(fence: Fence): void;
 }
 
-/** A process runs the store, or a user's machine. */
+/** The program that a computer runs: the store, or a user's state machine. */
 export interface Program<M extends Member> {
-  /** Each process calls it once. */
+  /** Called once at each start of the process. */
   loadMachine(): StateMachine<M["state"]>;
   createMember(parts: MemberParts<M["state"]>): M;
 }
@@ -508,7 +508,10 @@ export class Computer<M extends Member = Member> {
     return boots?.find(({ member }) => member === MEMBER_IDS[peer])?.through ?? 0;
   }
 
-  /** Only a restored volume may be taken for a copy (rule 13, lost disk, new member). */
+  /**
+   * Fails the run if a member fences itself as an old copy although its volume was never restored (rule 13, lost disk,
+   * new member).
+   */
   #fenced({ kind, reason }: Fence): void {
     if (kind !== "copied") return;
     const { checker, world } = this.#options;

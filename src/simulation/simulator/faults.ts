@@ -118,7 +118,10 @@ export class Faults {
     return random.exponential(SLOW_JOB_MS);
   }
 
-  /** A member that loads a snapshot meets another leader meanwhile, which may still have the log that it replaces. */
+  /**
+   * Transfers leadership while a member loads a snapshot. The new leader may still have the log entries that the
+   * snapshot replaces.
+   */
   #moveLeader(random: SeededRandom): void {
     const leader = this.#active().find(({ member }) => member?.leads === true);
     const others = this.#active().filter((computer) => computer !== leader && computer.member?.problem === null);

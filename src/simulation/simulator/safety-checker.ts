@@ -284,7 +284,7 @@ export class SafetyChecker {
     else this.#applied.push({ slot, atMs, servedUntilMs: atMs });
   }
 
-  /** A leader lets log time run this far ahead of its quorum. So much of an outage counts against leases. */
+  /** Notes that a leader lets log time run `ms` ahead of its quorum. That much of an outage counts against leases. */
   logMayRunAhead(ms: number): void {
     this.#extraAheadMs = Math.max(this.#extraAheadMs, ms - WAITS.logAhead.leastMs);
   }

@@ -277,7 +277,8 @@ class Simulation {
   }
 
   /**
-   * A member may have kept something from the faults that shows only when it leads, such as a batch without outcome.
+   * Makes each voter lead until a lease ends. Some leftovers of the faults, such as a batch without an outcome, show
+   * only when their member leads.
    */
   async #expectEachVoterEndsLease(): Promise<void> {
     for (const voter of this.#cluster.computersOf(this.#checker.configuration.voters)) {

@@ -5,7 +5,7 @@ import type { Computer, Program } from "./computer.ts";
 
 export type StoreComputer = Computer<StoreMember>;
 
-/** Shorter than the default, so that long runs reach it. */
+/** How long the store keeps old revisions. Shorter than the default, so that long runs reach it. */
 const RETENTION = { ms: 10 * 60_000 };
 
 /** Without `limits`, the store has those of production. */

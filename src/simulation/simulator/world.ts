@@ -27,7 +27,7 @@ export function familyOf(seed: number): number {
  * worlds with the same seed and the same inputs go through the same events.
  */
 export class World {
-  /** The same for all siblings of a seed. */
+  /** The random stream that all siblings of a seed share (see `familyOf`). */
   readonly random: SeededRandom;
   readonly #sibling: number;
   readonly #queue = new EventQueue();

@@ -21,7 +21,7 @@ export function startLockHolder(deps: ClientDeps, number: number): void {
     ...deps,
     meanPauseMs: MEAN_PAUSE_MS,
     write(retry, done) {
-      // The coordinators use the positive ids.
+      // Lock holders use negative lease ids, because the coordinators use the positive ones.
       const lease = BigInt(-(++count * 100 + number));
       const [key, ttlMs] = [keyFromText(`held/${lease.toString(16)}`), random.pick([300, 1_000, MAX_TTL_MS])];
       const put = { type: "put", key, value: key, lease, ttlMs, returnPrevious: false } as const;

@@ -14,7 +14,7 @@ const MEAN_PAUSE_MS = 60;
 const RETRIES = 5;
 const PREFIX = "tenant/";
 const KEYS = 3;
-/** Less than all keys need, so that some puts exceed it. */
+/** A tenant's quota. It is too small for all keys, so that some puts exceed it. */
 const QUOTA_BYTES = 200;
 /** All tenants add and delete the same few users and roles. */
 const USERS = [ROOT, ROOT, "anna"];
@@ -38,7 +38,7 @@ export class Tenant {
     this.#pause();
   }
 
-  /** No two commands of a run have the same number, and so the same bytes. */
+  /** A number that is unique in the run, so that no two commands have the same bytes. */
   get #unique(): number {
     return this.#count * 100 + this.#number;
   }
@@ -78,7 +78,7 @@ export class Tenant {
     return encodeCommand({ type: "put", key, value: utf8(String(this.#unique)), prevRevision: null, retry });
   }
 
-  /** Only the next version takes effect, so most of these lose their race. */
+  /** Draws a swap of the member attributes. Most swaps have no effect, because they do not name the next version. */
   #drawAttributes(): Uint8Array {
     const etcdId = String(this.#unique).padStart(16, "0");
     const entries = [{ etcdId, memberId: null, autoPromote: false, peerUrls: [], clientUrls: [] }];

@@ -14,8 +14,9 @@ const MISHAPS = {
 type Mishap = keyof typeof MISHAPS;
 
 /**
- * A minority falls behind. Then one of the others, the victim, goes down and has a mishap. It may return to the
- * laggards while the remaining members, the witnesses, are away.
+ * An episode in which a minority, the laggards, falls behind. Then another member, the victim, goes down and suffers
+ * one of `MISHAPS`, such as a rollback. The victim may return to the laggards while the remaining members, the
+ * witnesses, are away.
  */
 export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mishap): Promise<void> {
   const { random } = fleet.world;
@@ -37,7 +38,8 @@ export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mi
   if (mishap === "rollback" && victim.copy !== null) {
     const fromMs = victim.copy.atMs;
     const provenThrough = downMs - fromMs > IDLE_PROGRESS_SAVED_MS ? Infinity : await knownChosen(witnesses);
-    // The voters of an older configuration may be a second quorum, which goes on until it meets the first.
+    // If the copy has an older configuration, its voters may form a second quorum, which serves until it meets the real
+    // one.
     const isOlder = victim.copy.configurationSlot < configurationSlot;
     if (isOlder || away.length > 0) cluster.forget({ fromMs, toMs: isOlder ? Infinity : downMs, provenThrough });
   }
@@ -57,7 +59,7 @@ function drawRoles({ world: { random }, hosts: witnesses }: Fleet): {
   witnesses: Host[];
 } {
   const draw = (): Host => witnesses.splice(random.below(witnesses.length), 1)[0] as Host;
-  // The first member is the most likely to have been a quorum alone.
+  // Prefer the first member as the victim, because it is the most likely to have once been the only voter.
   const victim = random.chance(0.2) ? (witnesses.shift() as Host) : draw();
   const laggards = Array.from({ length: random.chance(0.8) ? Math.floor(witnesses.length / 2) : 0 }, draw);
   return { victim, laggards, witnesses };
@@ -78,7 +80,8 @@ async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mish
 }
 
 /**
- * Unless its saved progress proves the rollback, a witness cannot tell a lost write from an ordinary overruled vote.
+ * The highest slot that a witness has saved as chosen. Above that slot, a witness cannot tell a write that a rollback
+ * has lost from an ordinary overruled vote.
  */
 async function knownChosen(witnesses: readonly Host[]): Promise<number> {
   const directories = await Promise.all(witnesses.map((host) => host.readDirectory()));
@@ -94,7 +97,7 @@ async function giveUp(fleet: Fleet, { leader }: LifetimeCluster, host: Host): Pr
   await fleet.passSomeTime();
 }
 
-/** The usual load, none, or enough that the log is cut. */
+/** Lets time pass under a random load: the usual one, none, or enough writes to truncate the log. */
 async function work(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const { random } = fleet.world;
   if (random.chance(0.2)) cluster.clients.pauseFor(20_000);

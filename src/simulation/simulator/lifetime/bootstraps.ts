@@ -14,9 +14,11 @@ import { Holders } from "./holders.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 
-/** A command on a directory takes no simulated time. */
+/** The clock for offline commands such as a restore, which take no simulated time. */
 const NO_TIMERS = { nowMs: () => 0, schedule: () => () => {} };
-/** Revisions follow the clock, and a person needs this long between two bootstraps. */
+/**
+ * The time that a person needs between two bootstraps. It matters because a new cluster's revisions follow the clock.
+ */
 const COMMAND_MS = 1_000;
 
 /** The ways in which a person gives up a cluster and begins the next one. */
@@ -37,7 +39,7 @@ export class Bootstraps {
     backup.release();
   }
 
-  /** The old members live on for a while, perhaps even with a quorum. */
+  /** Gives up the current cluster and begins a new one. The old members run on for a while, perhaps with a quorum. */
   async bootstrapAgain(): Promise<void> {
     const fleet = this.#fleet;
     const { random } = fleet.world;
@@ -54,7 +56,7 @@ export class Bootstraps {
       if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) fleet.loseDisk(host, "is emptied by hand");
     if (first === null) fleet.current = null;
     else fleet.lost.clear();
-    // No peer remembers a lone initial member now, so only its command can tell it to wait.
+    // No peer remembers a lone initial member now, so only its flags can keep it from bootstrapping another cluster.
     const initialMember = fleet.hosts[0] as Host;
     if (initialMember.flags.peers.length < fleet.hosts.length)
       initialMember.flags = { ...initialMember.flags, existing: first !== null };
@@ -75,7 +77,7 @@ export class Bootstraps {
     return this.#adopt(host, files, contents.state);
   }
 
-  /** Any backup will do, even one that was restored before. */
+  /** Restores a random backup, even one that was restored before. */
   async #restore(): Promise<Host | null> {
     const fleet = this.#fleet;
     const parts = fleet.world.random.pickIfAny(this.#backups);
@@ -104,7 +106,7 @@ export class Bootstraps {
     };
   }
 
-  /** The new cluster owes its clients the writes and the leases of `state`. */
+  /** Makes `host` the first member of a new cluster, which must keep the writes and the leases of `state`. */
   async #adopt(host: Host, files: SimulatedDisk, state: StoreState): Promise<Host> {
     const fleet = this.#fleet;
     const bootstrap = (await loadBootstrap(files.fileSystem(), DIRECTORY)) as BootstrapRecord;

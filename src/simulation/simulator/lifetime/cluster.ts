@@ -20,7 +20,7 @@ export interface Write {
   readonly key: string;
   readonly sentMs: number;
   readonly acknowledgedMs: number;
-  /** Its slot is this one at most. */
+  /** An upper bound of the write's slot. */
   readonly slot: number;
 }
 
@@ -36,16 +36,19 @@ export function holds(state: StoreState, { key }: { readonly key: string }): boo
   return state.get(keyFromText(key)) !== null;
 }
 
-/** One cluster of a lifetime, its clients, and what it owes them. They go on for as long as it has a member. */
+/**
+ * One cluster of a lifetime, with its clients and the acknowledged writes that it must keep. The clients run for as
+ * long as the cluster has a member.
+ */
 export class LifetimeCluster {
   readonly id: string;
   readonly name: string;
   readonly clients: Clients;
   writes: Write[] = [];
-  /** Null again once the cluster is whole. */
+  /** The period whose writes a rollback may have lost. Null again once the cluster is whole. */
   forgotten: Gap | null = null;
   readonly #fleet: Surroundings;
-  /** The checker of Paxos needs disks that keep their promises. */
+  /** Null after `distrustDisks`, because the checker of Paxos needs disks that keep what they have synced. */
   #paxos: SafetyChecker | null;
   #linearizable = true;
   #sent = 0;
@@ -108,11 +111,11 @@ export class LifetimeCluster {
     this.#paxos = null;
   }
 
-  /** A quorum can form that knows nothing of this period. No protocol can prevent a fork then. */
+  /** Notes that a quorum can form that knows nothing of the writes in `gap`. No protocol can prevent a fork then. */
   forget(gap: Gap): void {
     this.#linearizable = false;
     for (const host of this.hosts) host.excuses.add("forked");
-    // These clients expect all members to know the same idempotency keys.
+    // Stop the clients in a lasting fork, because they expect all members to know the same idempotency keys.
     if (gap.toMs === Infinity) this.clients.stop();
     this.forgotten = gap;
   }
@@ -141,7 +144,7 @@ export class LifetimeCluster {
     const { world } = this.#fleet;
     if (this.forgotten === null && host.alarmed)
       world.fail(new FalseAlarm(`${host.label} reports a fork, but every quorum has kept its log`));
-    // The newest writes vanish first. All others are checked whenever the cluster has settled.
+    // Check only the newest writes, which would vanish first. The others are checked once the cluster has settled.
     const due = this.writes.slice(-20).filter((write) => !this.mayLack(write));
     host.read((state) => {
       const lost = due.find((write) => !holds(state, write) && !this.mayLack(write));

@@ -28,7 +28,7 @@ export async function turmoil(fleet: Fleet, lossRate = fleet.world.random.pick([
     startSoon(host);
   };
   fleet.faulty = true;
-  // The dangerous moments are short, and follow the save of a record.
+  // Aim extra faults at the short, dangerous time after a host has saved its bootstrap record.
   fleet.onWritten = () => random.chance(0.5) && world.after(random.exponential(300), strike);
   for (let count = random.below(6); count > 0; count--) world.after(random.next() * TURMOIL_MS, strike);
   fleet.hosts.forEach(startSoon);

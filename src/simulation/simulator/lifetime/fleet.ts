@@ -23,7 +23,7 @@ export class Fleet implements Surroundings {
   readonly world: World;
   readonly log: (line: string) => void;
   readonly network: Network;
-  /** One for each member id that the run has not used yet. */
+  /** The unused computers, one for each member id that the run has left. */
   readonly spares: StoreComputer[];
   readonly clusters = new Map<string, LifetimeCluster>();
   readonly reached = new Map<string, number>();
@@ -67,7 +67,7 @@ export class Fleet implements Surroundings {
     this.network = new Network(world, () => LINKS, [...this.spares]);
   }
 
-  /** In the order of their names. */
+  /** The hosts, sorted by name. */
   get hosts(): Host[] {
     return [...this.#hosts.values()];
   }
@@ -158,8 +158,8 @@ export class Fleet implements Surroundings {
   }
 
   /**
-   * A record has reached a disk. Only a lone initial member that nobody can reach may bootstrap a cluster beside
-   * another.
+   * Called when a bootstrap record has reached a disk. Fails the run if it begins an empty cluster beside an existing
+   * one, unless the host is a lone initial member that no former peer reaches.
    */
   written(host: Host, record: BootstrapRecord): void {
     const others = this.hosts.filter(({ onDisk }) => onDisk !== null && onDisk.cluster !== record.cluster);

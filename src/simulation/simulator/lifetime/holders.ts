@@ -23,7 +23,7 @@ interface Held {
   readonly revision: number;
 }
 
-/** Clients that take locks, keep all that they got, and offer it to later clusters. */
+/** Clients that take locks, and try their old sessions, leases and guards on later clusters, which must refuse them. */
 export class Holders {
   readonly #fleet: Fleet;
   readonly #held: Held[] = [];
@@ -48,7 +48,7 @@ export class Holders {
     const host = world.random.pickIfAny(hosts.filter(({ computer }) => computer.member !== null));
     if (host === undefined || current?.clients.paused === true) return;
     const { cluster } = host.record;
-    // Ids ascend. A cluster cannot know the numbers of a later one.
+    // Try only what earlier clusters gave out (cluster ids ascend), because no cluster knows a later one's numbers.
     const earlier = this.#held.filter((held) => held.cluster < cluster);
     const old = world.random.pickIfAny(world.random.chance(0.5) ? earlier : earlier.slice(-3));
     if (old !== undefined) this.#offer(host, old);
@@ -73,7 +73,11 @@ export class Holders {
     this.#held.push({ cluster, session: opened.session, lease, ttlMs, key, revision: locked.revision });
   }
 
-  /** Only its name protects an empty cluster. One that began from a state must refuse clients without a name too. */
+  /**
+   * Tries an earlier cluster's session, guard, lease and watch position on `host`, which must refuse them. A cluster
+   * that began empty is protected only by the cluster id that clients send. A restored or recovered cluster must also
+   * refuse clients that send no id.
+   */
   #offer(host: Host, { cluster, session, lease, key, revision }: Held): void {
     const fleet = this.#fleet;
     fleet.count(`offer ${host.record.origin.how}`);
@@ -87,7 +91,8 @@ export class Holders {
     send("a session", { type: "transaction", transaction: NOTHING, retry });
     send("a guard", { type: "transaction", transaction: guarded, retry: NO_RETRY });
     send("a lease", { type: "renewLease", id: lease });
-    // A position above the compacted history would resume a watch, and the cluster could issue its revision again.
+    // The old revision must count as compacted. Otherwise a watch could resume there, and the cluster could issue that
+    // revision again.
     host.read(({ compactRevision }) => revision + 1 < compactRevision || fail("a watch position"));
   }
 

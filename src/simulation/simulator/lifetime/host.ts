@@ -61,7 +61,7 @@ export class Host implements ComputerOwner {
   copy: { readonly files: SimulatedDisk; readonly atMs: number; readonly configurationSlot: number } | null = null;
   /** Whether the directory says that its member has stopped as a second cluster. */
   #wasStopped = false;
-  /** The fences that the faults of this disk justify. */
+  /** The kinds of fence that this disk's faults justify. Any other fence is a `FalseAlarm`. */
   readonly excuses = new Set<FenceKind>();
   #record: BootstrapRecord | null = null;
   #start: MemberStart | null = null;
@@ -217,7 +217,7 @@ export class Host implements ComputerOwner {
     this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs);
   }
 
-  /** The process lives on without its member and its links. */
+  /** Called when the member fences itself. The host stays up, without its member and its links. */
   fenced(fence: Fence): void {
     const fleet = this.#fleet;
     this.fence = fence;
@@ -243,7 +243,7 @@ export class Host implements ComputerOwner {
     this.computer.losePower();
   }
 
-  /** Ends the process in one of three ways. */
+  /** Ends the process with a random one of `stop`, `kill` and `crash`. */
   async end(): Promise<void> {
     await this[this.#fleet.world.random.pick(["stop", "kill", "crash"] as const)]();
   }

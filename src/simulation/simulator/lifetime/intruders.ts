@@ -20,7 +20,7 @@ export async function forbidBootstrap(fleet: Fleet): Promise<void> {
   odd.flags = flags;
 }
 
-/** Each case turns a member into an empty process that must stay out. */
+/** Each case turns a member into a process with an empty disk, which must not get into the cluster. */
 const INTRUDERS: Readonly<Record<string, (fleet: Fleet, old: Host) => Host | Promise<Host>>> = {
   "live old self": (fleet, old) => {
     fleet.world.after(SILENT_MS, () => old.crash());

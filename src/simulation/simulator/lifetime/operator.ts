@@ -43,7 +43,7 @@ function hasTakenSides({ fence, computer }: Host): boolean {
 
 /** Whether data is left, but perhaps no majority. Then the members may wait for good. */
 function mayBeStuck({ lost, hosts, current }: Fleet): boolean {
-  // Once the copy is fenced, both sides of a fork can be without a quorum.
+  // Once the rolled-back member is fenced, both sides of a fork can be without a quorum.
   const isForked = hosts.some(({ alarmed, fence }) => alarmed || fence?.kind === "forked");
   const isCopyOut = hosts.some(({ fence, excuses }) => fence !== null && excuses.has("copied"));
   if (isForked && isCopyOut && current?.leader === undefined) return true;
@@ -95,7 +95,10 @@ async function repair(fleet: Fleet, host: Host): Promise<void> {
   fleet.attempt(admit(fleet, leader, host));
 }
 
-/** Like the controller, the operator vouches for the quorum. It deletes every directory that a member then gives up. */
+/**
+ * Whether the production code lets a member delete its data directory. Like the controller, the simulated operator
+ * passes `force` to vouch for the quorum.
+ */
 function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader: Host): Promise<boolean> {
   const { configuration, configurationSlot, done } = leader.member.membersView();
   const list = { configuration: configurationSlot, pending: done !== true, members: allMembers(configuration) };
@@ -120,7 +123,7 @@ async function admit(fleet: Fleet, leader: Host, host: Host): Promise<void> {
   const { configuration, configurationSlot } = leader.member.membersView();
   const voter = configuration.voters.find(({ name }) => name === host.name);
   if (voter?.id === host.self.id || (voter !== undefined && host.flags.onlyBootstraps !== true)) return;
-  // This person is impatient, so the leader must refuse a learner that lags.
+  // Claim that every learner has caught up, so that the leader itself must refuse to promote one that lags.
   const learners = configuration.learners.map((learner) => ({ ...learner, role: "learner" as const, caughtUp: true }));
   const step = nextJoinStep({ ...host.self, bootstrapped: host.onDisk !== null, replaces: voter?.id }, learners);
   if (step.type === "add" && host.flags.onlyBootstraps === true && !host.flags.existing) {

@@ -16,7 +16,7 @@ const IDS_PER_EPISODE = 25;
 interface Episode {
   readonly name: string;
   readonly weight: number;
-  /** Begins with a whole cluster. */
+  /** Plays the episode. At its start, all hosts are ready voters of the cluster. */
   play(fleet: Fleet, cluster: LifetimeCluster, bootstraps: Bootstraps): Promise<void>;
 }
 

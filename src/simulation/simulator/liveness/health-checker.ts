@@ -33,7 +33,7 @@ export class HealthChecker {
     if (problem === null && hungMs >= HONEST_WITHIN_MS)
       throw new DishonestHealth(`member ${member} is ready although its disk has hung for ${HONEST_WITHIN_MS} ms`);
     if (unservedMs < HONEST_WITHIN_MS) return void this.#claimedMs.delete(member);
-    // The member may have just recovered. Then a request that begins now succeeds.
+    // A member that claims to be ready may have just recovered, so it gets the time of one request to prove that.
     if (problem === null && !this.#claimedMs.has(member)) this.#claimedMs.set(member, nowMs);
     if (nowMs - (this.#claimedMs.get(member) ?? nowMs) > this.#requestMs)
       throw new DishonestHealth(`member ${member} was ready although it had not served for ${HONEST_WITHIN_MS} ms`);

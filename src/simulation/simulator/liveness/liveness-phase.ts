@@ -79,7 +79,7 @@ async function buildBacklog({ voters, bounds, checker, log }: LivenessParts, obs
   await writeBacklog(leader, observer, bounds.backlogMs);
   const copies = (checker.acceptBytes - before) / BACKLOG_BYTES;
   const receivers = allMembers(checker.configuration).length - 2;
-  // The half covers headers, probes and the accepts for the follower that is down.
+  // Half a copy of slack covers headers, probes and the accepts for the follower that is down.
   if (copies > receivers + 0.5)
     throw new OutOfBounds(`the leader sent each value ${copies.toFixed(1)} times to ${receivers} peers`);
   // The others go on serving while the follower catches up.
@@ -87,7 +87,7 @@ async function buildBacklog({ voters, bounds, checker, log }: LivenessParts, obs
   observer.expectServing();
 }
 
-/** All of these writes must succeed. */
+/** Writes the large values that the follower misses. Every write must succeed. */
 async function writeBacklog(leader: StoreComputer, observer: Observer, withinMs: number): Promise<void> {
   let left = BACKLOG_BYTES / BACKLOG_VALUE_BYTES;
   let open = 0;

@@ -26,7 +26,7 @@ export class Observer {
   readonly #probes: Probes;
   readonly #progress: ProgressChecker;
   readonly #health: HealthChecker;
-  /** The members that have served every request since each time. */
+  /** For each member, the time since which it has served every request. */
   readonly #servingSinceMs = new Map<StoreComputer, number>();
   readonly #problems = new Map<StoreComputer, string | null>();
 
