@@ -86,7 +86,7 @@ export class CallContext {
 
   #send<C extends Command>(bytes: Uint8Array, onOutcome?: (outcome: WriteOutcome) => void): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
-      // A reservation ends with the call. So the caller must stop waiting then, and let go of that memory.
+      // Reserved memory is released when the call ends. So stop waiting then, and let the caller drop its data.
       if (this.#reservedBytes > 0) this.signal.addEventListener("abort", () => reject(this.signal.reason));
       this.service.write(bytes, (outcome) => {
         onOutcome?.(outcome);

@@ -78,7 +78,7 @@ const TEXTS: Partial<Record<ErrorCode, Text>> = {
   SYNOD_ERR_TIMEOUT: "request timed out",
 };
 
-/** etcd has no such limits, so each of its texts would name a wrong cause. */
+/** Errors about limits that etcd lacks. They keep synod's message, because etcd's texts would name a wrong cause. */
 const OWN_LIMITS: readonly ErrorCode[] = ["SYNOD_ERR_QUOTA"];
 
 /** Translates an error for etcd's clients. Returns null for an unexpected one, which is a bug in synod. */

@@ -68,7 +68,7 @@ export class EtcdMember {
   readonly host: EtcdHost;
   readonly passwords: Passwords;
   readonly tokens: Tokens;
-  /** Null unless the member's settings have one. */
+  /** Null unless the member's settings have a root password. */
   readonly rootPassword: RootPassword | null;
   readonly watches: WatchGuard = new WatchGuard(this);
   readonly leaderMonitor: LeaderMonitor;
@@ -106,7 +106,7 @@ export class EtcdMember {
     this.leaderMonitor.close();
   }
 
-  /** It is kept once it is known, because the table of member attributes forgets a removed member. */
+  /** This member's etcd id. It is cached, because the table of member attributes forgets a removed member. */
   get id(): Long {
     const id = this.#id ?? this.idOf(this.host.service.identity().id);
     if (this.#id === null && !this.host.joining() && !this.host.replaying()) this.#id = id;
@@ -221,7 +221,7 @@ export class EtcdMember {
   }
 }
 
-/** The database size and its quota. Of the option's quota and that of memory, it takes the fuller one. */
+/** The size and quota that etcd's clients see: of `--quota-backend-bytes` or of memory, whichever is fuller. */
 export function databaseSize(host: EtcdHost): ReturnType<EtcdHost["memory"]> {
   const memory = host.memory();
   if (host.quotaBytes === undefined) return memory;

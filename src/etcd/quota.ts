@@ -6,7 +6,7 @@ import { growsState } from "../store/commands-that-grow.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdHost, EtcdMember } from "./etcd-member.ts";
 
-/** Logins grow the state too, but root needs one to disarm the alarm. */
+/** The commands that the quota refuses. Logins grow the state too, but root must log in to disarm the alarm. */
 const LIMITED: readonly number[] = [COMMANDS.put.code, COMMANDS.transaction.code, COMMANDS.grantLease.code];
 
 /** Whether this encoded command would take the keys and their history beyond `--quota-backend-bytes`. */

@@ -12,7 +12,7 @@ import { dialAddress } from "./urls.ts";
 
 /** How the member bootstraps or finds its cluster, and how clients may change the members. */
 export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
-  // The list has the given name, which may differ from the one that the member keeps.
+  // `--initial-cluster` lists this member under `--name`, which may differ from the name stored in its directory.
   const peerUrls = ownPeerUrls(given, given.text("name") ?? "default");
   // As in etcd, a member with data ignores its list, which may be years old.
   const hasCluster = belongsToCluster(data);
@@ -46,7 +46,7 @@ function initialCluster(given: Given, name: string): Map<string, string[]> {
   const members = listedMembers(given);
   const advertised = ownPeerUrls(given, name);
   const listed = members.get(name) ?? advertised;
-  // Two names can lead to one host, so this need not be a mistake.
+  // Differing URLs only cause a warning, because two host names can lead to one host.
   if (listed.toSorted().join() !== advertised.toSorted().join())
     given.warnings.push(
       `--initial-cluster lists this member at ${listed.join()}, but --initial-advertise-peer-urls has ${advertised.join()}. Make them equal.`,

@@ -15,7 +15,10 @@ const SECTIONS = new Map<string, (key: string) => string>([
 /** The parts of a section that have keys of their own. */
 const SUBSECTION = /^discovery-config\.client(\.secure|\.auth)?$/;
 
-/** Skipping an empty one would leave the port open, and YAML would turn the password 1.10 into 1.1. */
+/**
+ * The keys for root's password, which are read strictly. Skipping an empty password would leave the port open, and YAML
+ * would turn the password 1.10 into 1.1.
+ */
 const ROOT_PASSWORD = /^root-password/i;
 
 /** Reads etcd's YAML file. etcd skips unknown keys. Here, one that may be about security is an error. */

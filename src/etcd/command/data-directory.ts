@@ -19,7 +19,8 @@ export function dataDir(given: Given, name: string): string {
 }
 
 /**
- * etcd starts on its directory under any name, and a new container often has a new one. The cluster knows the first.
+ * The name stored in the data directory, or else `name`. etcd starts on its directory under any name, and a new
+ * container often has a new one, but the cluster knows the member by its first name.
  */
 export function keptName(given: Given, name: string, data: string): string {
   const kept = (belongsToCluster(data) ? storedName(data) : null) ?? name;

@@ -10,7 +10,7 @@ export function readFlags(args: readonly string[]): Given {
   const rest = [...args];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [, written, inline] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-    // The word itself may be a part of a password.
+    // The error gives the argument's position and not its text, which may be a part of a password.
     const position = args.length - rest.length;
     if (written === undefined)
       throw badRequest(`Argument ${position} is not a valid flag. A switch takes its value as in --pre-vote=true.`);

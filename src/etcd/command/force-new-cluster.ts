@@ -27,7 +27,10 @@ export async function forceNewCluster({ fileSystem, directory, self, fetch, log 
   }
 }
 
-/** Nobody confirms this recovery. So even a member without a leader stops it: it may be in an election. */
+/**
+ * Throws if another member of the cluster answers. No person confirms `--force-new-cluster`, so even a member without a
+ * leader counts: it may be in an election.
+ */
 async function requireOthersStopped({ cluster, others }: RecoveryPlan, fetch: Fetch): Promise<void> {
   const ask = ({ address }: MemberInfo) =>
     new MemberClient(`http://${address}`, { fetch, timeoutMs: QUESTION_MS }).status();

@@ -35,7 +35,10 @@ export function nodeOptions(given: Given): NodeOptions {
   };
 }
 
-/** People set these limits generously, just in case. So a member starts with a higher one, and says what it allows. */
+/**
+ * Lowers `--max-txn-ops` and `--max-request-bytes` to synod's maximum, with a warning. Higher values do not stop the
+ * start, because people set them generously, just in case.
+ */
 function requestOptions(given: Given): RequestOptions {
   const atMost = (name: "max-txn-ops" | "max-request-bytes", highest: number): number | undefined => {
     const wanted = given.number(name);

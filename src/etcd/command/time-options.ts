@@ -4,7 +4,7 @@ import type { NodeOptions } from "../process/start-node.ts";
 import { defined, type Given } from "./given.ts";
 import { parseDuration } from "../../base/input/go-duration.ts";
 
-/** etcd's default and its minimum, and our maximum. They only pace notifications. */
+/** The interval of a watch's progress notifications: etcd's default, etcd's minimum, and our maximum. */
 const PROGRESS = { usualMs: 600_000, leastMs: 100, mostMs: 3_600_000 };
 /** etcd demands this many heartbeats in an election timeout. */
 const HEARTBEATS = 5;

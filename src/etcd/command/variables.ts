@@ -2,8 +2,8 @@ import { badRequest } from "../../base/input/checks.ts";
 import { findOption, type Given, misspelledSecurity } from "./given.ts";
 
 /**
- * Variables that are no options. Kubernetes sets the first two kinds for each Service whose name begins with etcd.
- * Install scripts keep a release in ETCD_VERSION.
+ * `ETCD_…` variables that are not options. Kubernetes sets the first two kinds for each Service whose name begins with
+ * etcd. Install scripts keep a release in ETCD_VERSION.
  */
 const NO_OPTION = /_SERVICE_(HOST|PORT)|_PORT(_\d+_\w+)?$|^ETCD_(VERSION|UNSUPPORTED_ARCH)$/;
 

@@ -19,7 +19,7 @@ import { execute, failAfter, only } from "./transact.ts";
 
 /** A decoded step or compare takes this much memory while its call waits, although it may arrive as a few bytes. */
 const PART_BYTES = 1024;
-/** The memory charged for each call covers this many of them. */
+/** How many steps and compares need no reservation, because the memory charged for each call covers them. */
 const FREE_PARTS = 3;
 
 export const KV_METHODS: readonly Method[] = [
@@ -73,8 +73,9 @@ function txn(request: TxnRequest, context: CallContext): Promise<object> {
 }
 
 /**
- * In the branch that runs, etcd refuses a negative revision as compacted. Only -1 passes, until the first compaction.
- * The state has no negative revisions, so one that it never reaches stands in. Returns whether there was any.
+ * Replaces each revision below `lowest` with one that the store never reaches, and returns whether there was any. The
+ * read then fails only if its branch runs, as in etcd, which refuses a negative revision as compacted. etcd accepts
+ * only -1, until the first compaction.
  */
 function replaceNegativeRevisions({ success, failure }: TxnRequest, lowest: number): boolean {
   let found = false;

@@ -15,7 +15,7 @@ const TIGHT_CHUNK_BYTES = 8 * 1024;
 
 /** The unread part of a range in key order. It holds no records, so it costs nothing while a client is slow. */
 export interface Cursor {
-  /** Its revision is not 0. */
+  /** The query names a fixed revision, never 0 (the newest), so that all chunks show the same moment. */
   readonly query: RangeOperation;
   readonly chunkItems: number;
 }
@@ -24,7 +24,7 @@ export interface Cursor {
 export type Convert<T> = (items: readonly RangeItem[]) => T;
 
 export interface Chunk<T = Uint8Array> {
-  /** The converted records. Empty this list before you wait, because no account counts it. */
+  /** The converted records. Empty this list before you wait, because memory accounting does not count it. */
   readonly parts: T[];
   /** The number of records. */
   readonly count: number;

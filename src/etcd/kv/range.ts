@@ -17,7 +17,10 @@ const REVISION_FILTERS = [
   "min_create_revision",
   "max_create_revision",
 ] as const;
-/** This much of a long response is read only once, unless memory is short. */
+/**
+ * A long response is read twice: to measure it and to send it. Unless memory is short, this many bytes are kept from
+ * the first read.
+ */
 const KEPT_BYTES = 8 * 1024 * 1024;
 
 /** A range in one response. Only a sorted one is held in memory as a whole. */

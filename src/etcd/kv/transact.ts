@@ -33,9 +33,10 @@ export async function execute(
   transaction: Transaction,
 ): Promise<{ readonly outcome: TransactionResult; readonly isWhole: boolean }> {
   const { host } = context.member;
-  // `toTransaction` has checked the branches of a client's transaction. A low limit must not refuse those of locks.
+  // No limit on steps here: `toTransaction` has checked a client's transaction already, and a low `--max-txn-ops` must
+  // not refuse the transactions that implement locks.
   check(transaction, { ...host.limits.transaction, branchSteps: Infinity });
-  // A compaction can follow in the same slot, so the hold must come first.
+  // Hold the history before the write, because a compaction in the same slot could delete the records of the result.
   context.holdHistory(Math.max(host.compactRevision(), oldestRead(transaction, host.revision())));
   let outcome;
   try {

@@ -8,7 +8,10 @@ import { encodeCommand } from "../../store/commands.ts";
 import type { VersionedAttributes, AttributesEntry } from "../../store/attributes-table.ts";
 import { catchUp } from "../read-barrier.ts";
 
-/** A swap fails only because another one succeeded. This is enough for all members to start at once. */
+/**
+ * How often `edit` tries its compare-and-swap. A swap fails only because another one succeeded, so this is enough for
+ * all members to start at once.
+ */
 const MAX_SWAPS = 4 * MAX_MEMBERS;
 
 /** A member or a reservation, as the member attributes and the configuration describe it together. */

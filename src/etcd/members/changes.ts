@@ -12,7 +12,7 @@ import { WAITS } from "../../engine/member/request-timeouts.ts";
 
 const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";
 const KEY_ADVICE = "Changes of members and leadership need the cluster's key. Use `synod member` instead.";
-/** It only limits the load while another change completes. */
+/** The pause before a change of members is tried again, while another change is pending. It only limits the load. */
 const PENDING_POLL_MS = 50;
 
 /** Reserves addresses for a new member, and returns its etcd id. */

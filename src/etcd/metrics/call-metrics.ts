@@ -5,11 +5,11 @@ import { counter, latencyHistogram } from "../../server/metrics/constructors.ts"
 type Method = Readonly<Record<"path" | "kind", string>>;
 
 const LABELS = ["grpc_method", "grpc_service", "grpc_type"] as const;
-/** As Go spells them, by code. */
+/** The names of gRPC's status codes as Go spells them, such as `NotFound`, indexed by code. */
 const CODE_NAMES = Object.keys(Code).map((name) => name.replace(/^ok|^./, (start) => start.toUpperCase()));
 
 interface MethodSeries extends Readonly<Record<"started" | "received" | "sent", Counter.Internal>> {
-  /** By code. */
+  /** The counters of finished calls, indexed by gRPC status code. */
   readonly handled: readonly Counter.Internal[];
   readonly seconds: Histogram.Internal<string>;
 }
@@ -58,7 +58,7 @@ export class CallMetrics {
 
 class Meter implements CallMeter {
   readonly #startMs = performance.now();
-  /** Null after the end. */
+  /** Null once the call has ended. */
   #series: MethodSeries | null;
 
   constructor(series: MethodSeries) {

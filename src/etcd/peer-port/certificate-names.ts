@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { Resolver } from "node:dns/promises";
 import { isValidFor } from "../../security/certificates/tls-settings.ts";
 
-/** For one round trip to a name server. */
+/** The timeout of a reverse DNS lookup, which is one round trip to a name server. */
 const REVERSE_MS = 1_000;
 /** Bounds the lookups that one connection can cause. */
 const MAX_LOOKUPS = 64;

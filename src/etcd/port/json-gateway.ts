@@ -21,7 +21,7 @@ const WRONG_ORIGIN = json(403, { code: Code.permissionDenied, message: "This web
 const WRONG_METHOD = { code: Code.unimplemented, message: "Method Not Allowed" };
 
 export interface GatewayOptions extends WebOptions {
-  /** If false, only the pages remain. */
+  /** If false, the JSON gateway is off, and HTTP clients get only pages such as `/health` and `/version`. */
   readonly etcdGateway?: boolean;
 }
 
@@ -71,7 +71,7 @@ export class JsonGateway {
   #answerEarly(request: HttpRequest, response: HttpResponse, serves: Listener["serves"]): Page | null {
     if (this.#draining) {
       const { code, message } = etcdError("server stopped");
-      // HTTP/2 has refused the stream by now.
+      // Only HTTP/1.1 gets here, because a draining HTTP/2 connection refuses new streams.
       response.setHeader("connection", "close");
       return json(503, { error: message, code, message });
     }

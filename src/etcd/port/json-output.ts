@@ -7,8 +7,8 @@ import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
 /**
- * A response that exceeds the memory for clients must advance this far in this time, because others wait to do the
- * same.
+ * A response that exceeds the memory for clients must send `OVERDRAFT_BYTES` in this time, because only one response at
+ * a time may exceed it, and others may be waiting.
  */
 const OVERDRAFT_MS = 10_000;
 const OVERDRAFT_BYTES = 1024 * 1024;

@@ -35,7 +35,7 @@ async function health(member: EtcdMember, query: URLSearchParams): Promise<Page>
 function findProblem(member: EtcdMember, query: URLSearchParams): string {
   const alarm = alarmsOf(member).find(({ kind }) => !query.getAll("exclude").includes(kind));
   if (alarm !== undefined) return `ALARM ${alarm.kind}`;
-  // Liveness probes ask in this way, for example those of kubeadm.
+  // With `serializable=true`, the check needs no quorum. Liveness probes use that, for example those of kubeadm.
   if (query.get("serializable") === "true") return "";
   const { live, ready, reason } = member.health();
   if (live && !member.hasLeader) return "RAFT NO LEADER";

@@ -7,7 +7,10 @@ import { addressOf, type Listed, type MemberAttributes, withEntry } from "../mem
 import { waitReporter } from "../../server/process/wait-reporter.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 
-/** They only limit the load: no timeout depends on them. Under `synod etcd`, starts and exits wait for a check. */
+/**
+ * How often the reconciler looks for work. No timeout depends on these intervals. The one for `synod etcd` is shorter,
+ * because its start and its exit wait for a check.
+ */
 const CHECK_MS = 1_000;
 const ETCD_CHECK_MS = 200;
 
@@ -18,7 +21,7 @@ export interface AttributesReconcilerParts {
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly asEtcd: boolean;
-  /** They count at the first start alone. */
+  /** This member's peer URLs. They are published only at its first start. */
   readonly peerUrls: readonly string[];
   clientUrls(): readonly string[];
   /** Called once the cluster no longer needs this member (rule 18, leaver still helps). */
@@ -42,7 +45,10 @@ export class AttributesReconciler {
     this.#parts = parts;
   }
 
-  /** Scripts take a member that serves for one that counts. So one that was added as a voter joins until it votes. */
+  /**
+   * Whether this member is still joining, and so must refuse clients. A member that was added as a voter joins until it
+   * votes, because scripts assume that a member which serves also counts toward the quorum.
+   */
   get isJoining(): boolean {
     if (this.#isPublished) return false;
     const own = this.#own();
@@ -54,7 +60,7 @@ export class AttributesReconciler {
     const stopTimer = systemClock.every(asEtcd ? ETCD_CHECK_MS : CHECK_MS, () => this.#check());
     const unfollow = service.events(({ type }) => {
       if (type !== "leaderChanged") return;
-      // Only a start needs a check at once. In a later election, it would delay the writes.
+      // Only the first election after the start triggers a check. In a later election, a check would delay the writes.
       unfollow();
       setImmediate(() => this.#check());
     });

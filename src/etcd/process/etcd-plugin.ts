@@ -125,7 +125,7 @@ class AttachedEtcd implements AttachedPlugin {
   }
 }
 
-/** A check reads only this member's own state. */
+/** How often `announceReady` polls. A poll is cheap, because it reads only this member's own state. */
 const CHECK_MS = 20;
 
 /** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */

@@ -20,7 +20,7 @@ export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   readonly asEtcd?: boolean;
   readonly etcdCertFile?: string;
   readonly etcdKeyFile?: string;
-  /** Without those files, the member makes a self-signed certificate. */
+  /** If no certificate and key files are given, the member makes a self-signed certificate. */
   readonly etcdAutoTls?: boolean;
   /** The lifetime of that certificate, in years. */
   readonly selfSignedCertValidity?: number;

@@ -9,7 +9,7 @@ import type { PeerTls } from "../peer-port/peer-tls.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
-/** Clients can turn on users at any time. This poll only delays a warning. */
+/** How often to check whether the peer port needs its warning, because clients can enable users at any time. */
 const POLL_MS = 1_000;
 const OPEN_TO_PEERS =
   "Clients must identify themselves, but peers need not. Whoever reaches the peer port can act as a member, and so read and change all data. Use --peer-trusted-ca-file, or a firewall.";

@@ -20,7 +20,10 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
   readonly forceNewCluster?: Recovery | undefined;
   /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */
   readonly peerUrls?: readonly string[];
-  /** With `peers`: bootstrap a cluster only with members that have the same token. */
+  /**
+   * etcd's `--initial-cluster-token`. Members bootstrap together only if their tokens match, so two new clusters cannot
+   * mix.
+   */
   readonly clusterToken?: string;
 }
 
@@ -45,7 +48,7 @@ export async function readEtcdSettings(
   return { peerTls, logins, warnings };
 }
 
-/** The bounds of a flag. They only catch a wrong unit. */
+/** The bounds of `--etcd-progress-ms`. They only catch a wrong unit, such as seconds. */
 const MIN_PROGRESS_MS = 100;
 const MAX_PROGRESS_MS = 3_600_000;
 

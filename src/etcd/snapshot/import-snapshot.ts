@@ -13,7 +13,7 @@ import { openStore } from "../../backup/archive/backup-location.ts";
 
 export interface ImportFlags extends NewMember {
   readonly fromEtcd: string;
-  /** For a restore that nobody watches, where a warning would go unread. */
+  /** Refuses a snapshot without a checksum. An unattended restore sets this, because a warning would go unread. */
   readonly needsChecksum?: boolean;
 }
 

@@ -41,7 +41,7 @@ export class ImportedKeys {
       if (change.record !== null || this.store.get(change.key) !== null) this.#replay(change);
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if they do not fit. */
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the users and roles exceed synod's limits. */
   addUsers(auth: UserList): void {
     const excess = this.#tables.users.load(auth);
     if (excess === undefined) return;

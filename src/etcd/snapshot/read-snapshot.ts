@@ -23,7 +23,7 @@ const CHUNK_BYTES = 1024 * 1024;
 export interface EtcdSnapshot {
   readonly keys: ImportedKeys;
   readonly leases: readonly EtcdLease[];
-  /** `keys` has them too. */
+  /** The snapshot's users and roles. They have been added to `keys` already. */
   readonly auth: UserList;
   /** False for a copy of a member's `db` file, in which corrupt values cannot be detected. */
   readonly hasChecksum: boolean;

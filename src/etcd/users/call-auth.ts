@@ -24,7 +24,7 @@ interface Member {
 export class CallAuth {
   readonly #member: Member;
   readonly #call: Call;
-  /** Empty if the call has none. */
+  /** The call's login token. Empty if it has none. */
   readonly token: string;
   /** Cached so that a stream stays open after its token expires. */
   #login: EtcdPrincipal | null = null;
@@ -85,7 +85,7 @@ export class CallAuth {
 
   #fromCertificate(): EtcdPrincipal | null {
     const { isUsed, revision } = this.#member.auth.users;
-    // Without users a name has no effect, and would only make each log entry longer.
+    // Until the cluster has users, the certificate's name has no effect, and would only make each log entry longer.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;
     return user === null || Buffer.byteLength(user) > MAX_NAME_BYTES ? null : { user, revision };
   }

@@ -5,7 +5,7 @@ import { Passwords } from "./passwords.ts";
 import { checkRootPassword, readRootPassword } from "./root-password.ts";
 import { SimpleTokens, type Tokens } from "./tokens.ts";
 
-/** It keeps the time of expiry a safe integer. */
+/** The longest TTL of a token, which keeps its time of expiry a safe integer. */
 const MAX_TTL_SECONDS = 2 ** 32;
 
 export interface LoginOptions {

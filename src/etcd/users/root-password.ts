@@ -90,7 +90,10 @@ export class RootPassword {
     return matches;
   }
 
-  /** The state denies this if another member has set a password since `revision`. So no new token is lost. */
+  /**
+   * Sets root's password. The state refuses the write if another member has set a password since `revision`, so the
+   * tokens issued for that password stay valid.
+   */
   async #write(password: string, revision: number): Promise<void> {
     const { passwords, host, auth } = this.#member;
     const hadPassword = auth.users.enabled;
