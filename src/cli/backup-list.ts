@@ -61,7 +61,7 @@ export async function chooseInArchive(location: string, flags: ChooseFlags): Pro
     "It leaves out these clusters, and an archiver may prune all but their ends:",
   ];
   for (const other of others) {
-    // A timeline that has a successor is left out already, and a replay takes long.
+    // Count the keys only for candidates: a replay is slow, and restores already leave out the other timelines.
     const keys =
       candidates.includes(other) && (await keysAtEnd(catalog, other).catch(() => "an end that cannot be read"));
     lines.push(
@@ -75,7 +75,7 @@ export async function chooseInArchive(location: string, flags: ChooseFlags): Pro
   narrator.say(printable(await describeDefault(await readCatalog(catalog.store))));
 }
 
-/** Only a replay can count the keys. A full backup may be a day older than the end. */
+/** Counts the keys at the end of a timeline. That takes a replay, because the last full backup may be a day older. */
 async function keysAtEnd({ store }: Catalog, timeline: Timeline): Promise<string> {
   const { facts } = await readArchive(store, { cluster: idOf(timeline) }, { ...SILENT, progress: withProgress });
   return count(facts.keys, "key");
@@ -91,7 +91,7 @@ function rowsOf({ ranges }: Timeline): string[][] {
   const rows: string[][] = [];
   let last: ArchiveFile | undefined;
   for (const { start, end, files, missing } of ranges) {
-    // A quiet cluster's full backup may be ahead of its log. That gap has no revision.
+    // Show a gap only if it has a revision. A quiet cluster's full backup may be ahead of its log without one.
     if (last !== undefined && (missing !== null || last.revision !== start?.revision))
       rows.push(["none", timeOf(last), timeOf(start ?? end), missing === null ? "gap: never archived" : "missing"]);
     last = end;

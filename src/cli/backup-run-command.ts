@@ -17,7 +17,9 @@ import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./s
 import { parseSeconds } from "./value-parsers.ts";
 import { connectAdmin } from "./connect.ts";
 
-/** How long the last lines may take. An upload that hangs must not keep the process alive either. */
+/**
+ * How long the last output may take before the process exits by force, so that a hanging upload cannot keep it alive.
+ */
 const EXIT_MS = 1_000;
 
 interface RunFlags extends EndpointFlags, KeyFlags, ScratchFlags {
@@ -50,7 +52,7 @@ function parseRetention(text: string): number {
 
 async function run(archive: string, { endpoint, retention, scratch, ...keyFlags }: RunFlags): Promise<void> {
   if (archive === "" || archive === "-") throw badRequest("The archive must be a directory or an s3:// URL.");
-  // Without an endpoint or a local cluster, no retry would help.
+  // Fail now if there is neither an endpoint nor a local cluster, because the archiver would retry in vain.
   clientEndpoints(endpoint);
   const store = await openStore(archive);
   const members = new ArchiverClient({
@@ -61,7 +63,7 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
   const say = (line: string): void => output.write(`${new Date().toISOString()} ${printable(line)}\n`);
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
-  // The cluster shows these to people on other machines.
+  // Use an absolute path, because `synod status` shows the archive's place and name to people on other machines.
   const place = archive.startsWith("s3:") ? archive.replace(/\/+$/, "") : resolve(archive);
   const name = reportable((process.env["SYNOD_ARCHIVE_NAME"] || place).slice(-MAX_ARCHIVE_NAME_CHARS));
   const options = { archive: place, name, store, members, retentionMs: retention, scratch, say };

@@ -103,7 +103,7 @@ function interruptOnSignals(screen: Screen): AbortSignal {
   return interrupt.signal;
 }
 
-/** Fails before the run, rather than after it. */
+/** Checks that the report can be written, so that a bad path fails before the run and not after it. */
 async function requireWritable(file: string): Promise<void> {
   const existed = existsSync(file);
   await appendFile(file, "").catch(cannotWrite);

@@ -44,13 +44,15 @@ async function follow({ endpoint }: CheckFlags): Promise<void> {
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
   const url = await chooseEndpoint(endpoint);
   const untilMs = performance.now() + toMs(wait);
-  // Without any wait, the write still needs its time.
+  // With `--wait 0`, the write still gets the timeout of one request.
   await checkKey(url, toMs(wait) || ASK_MS);
   const member = new MemberClient(url, { timeoutMs: ASK_MS });
   await withProgress("waiting for all members to be healthy", () => checkMembers(member, untilMs));
 }
 
-/** A cluster with a sick member serves requests, but would not survive another failure. */
+/**
+ * Waits until all members are healthy. A cluster with an unhealthy member serves, but may not survive another failure.
+ */
 async function checkMembers(client: MemberClient, untilMs: number): Promise<void> {
   for (;;) {
     const found = await client.members().then(findingsIn, (error: Error) => error.message);

@@ -24,7 +24,7 @@ export function reportOnce(): (error: SynodError) => void {
   };
 }
 
-/** The same for a command that works with bytes and whole records. */
+/** Like `connect`, for a command that works with bytes and whole records. */
 export function connectRaw(endpoint: string | undefined): RawClient & AsyncDisposable {
   const client = new RawClient({ endpoints: clientEndpoints(endpoint) });
   client.calls.events.on("warning", reportOnce());

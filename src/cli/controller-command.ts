@@ -4,7 +4,10 @@ import { logLevelOption } from "./shared-options.ts";
 import { parseAddress, parseKubernetesName } from "./value-parsers.ts";
 import type { StartOptions } from "../controller/start.ts";
 
-/** Covers the step in progress, a renewal of the Lease and its release, at 5 s a request. The pod has 30 s. */
+/**
+ * How long a graceful shutdown may take: the step in progress, a renewal of the Lease and its release, at 5 s a
+ * request. Kubernetes kills the pod after 30 s.
+ */
 const STOP_MS = 25_000;
 
 export function controllerCommand(): Command {

@@ -13,7 +13,7 @@ import { formatTable } from "./table.ts";
 import { parseFirstPort, parseNodeCount } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
 
-/** Longer than the manager takes to add or remove a node. */
+/** The timeout for adding or removing a node. It is longer than the local cluster's manager takes for that. */
 const CHANGE_MS = 240_000;
 
 const LEADER = "leader";

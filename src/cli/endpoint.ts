@@ -17,7 +17,7 @@ export async function callKeys(flags: KeyFlags, endpoint: string | undefined): P
   return givenKeys({ keyDir });
 }
 
-/** A command may read its keys twice. */
+/** Remembers the warnings about readable keys, because a command may read its keys twice but should warn once. */
 const warned = new Set<string>();
 
 /** The keys specified by the flags or SYNOD_KEY_DIR, or null. Warns if other users can read them. */
@@ -47,7 +47,7 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
   const chosen = await chooseAmong(urls);
   if (chosen !== null) return chosen;
   const credentials = defaultCredentials();
-  // This throws if the directory is why no member could be asked.
+  // If a bad credentials directory is why no member answered, throw that error instead.
   if (typeof credentials === "string") await loadCredentials(credentials);
   const members = given === undefined ? "node of the local cluster" : "member at the given endpoints";
   throw new SynodError("SYNOD_ERR_UNREACHABLE", `No ${members} answers.`);

@@ -40,7 +40,10 @@ export function reportFailure(error: unknown): number {
   return EXIT_CODES[error.code] ?? 1;
 }
 
-/** For work that has made several writes. The usual advice could claim that nothing was changed. */
+/**
+ * Like `reportFailure`, for a command that has already made some writes. It prints `state` instead of the usual advice,
+ * which could claim that nothing was changed.
+ */
 export function reportPartialFailure(error: unknown, state: string): number {
   if (!(error instanceof SynodError)) return reportFailure(error);
   process.stderr.write(`${error.code}: ${error.message.replace(" Nothing was changed.", "")}\n${state}\n`);

@@ -46,7 +46,7 @@ export function ttlOption(event: string): Option {
     .default(DEFAULT_TTL_MS / 1_000);
 }
 
-/** These warnings are news each time. */
+/** These warnings are printed each time. Others are printed only once. */
 const NEWS = new Set([
   "SYNOD_ERR_LOCK_LOST",
   "SYNOD_ERR_KEY_TAKEN",
@@ -54,7 +54,10 @@ const NEWS = new Set([
   "SYNOD_ERR_TICK_SKIPPED",
 ]);
 
-/** These commands work below `SynodClient`, because their watchdog needs the exact times of a lease. */
+/**
+ * The context of a command such as `synod lock`. It uses a `Scope` instead of `SynodClient`, because the watchdog needs
+ * the exact times of a lease.
+ */
 export interface Contest {
   readonly scope: Scope<string>;
   /** Aborted when this process is asked to stop. */

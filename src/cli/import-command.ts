@@ -13,7 +13,7 @@ Example:
   synod import --from-etcd etcd.db --data data --name a --address 10.0.1.1:7400
 `;
 
-/** A user who gives one of these expects the import to read from a running etcd. */
+/** Options that get an explanation, because whoever gives one expects the import to read from a running etcd. */
 const REFUSED = ["follow", "cacert", "cert", "key", "user", "password"];
 
 export function importCommand(): Command {

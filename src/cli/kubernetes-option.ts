@@ -53,7 +53,7 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
   });
 }
 
-/** For a command that has these options itself. */
+/** Passes the Kubernetes options from before the command's name to a command that declares them itself. */
 function handDown(flags: Partial<KubernetesFlags>, command: Command): void {
   for (const [name, value] of Object.entries(flags)) {
     if (command.getOptionValue(name) !== undefined)

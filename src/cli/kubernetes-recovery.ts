@@ -33,7 +33,7 @@ export function orOnKubernetes(command: Command, ...own: readonly Option[]): Com
     new Option("--start-over", "make a new plan, although an earlier run is unfinished"),
   ];
   for (const option of remote) command.addOption(option.helpGroup("On Kubernetes:"));
-  // Commander checks its own rules before --kubernetes is handed down from the front of the line.
+  // Check the options in a hook. Commander's own checks run too early to see a --kubernetes before the command's name.
   return command.hook("preAction", () => {
     const isGiven = (option: Option): boolean => command.getOptionValueSource(option.attributeName()) === "cli";
     const isLocal = command.getOptionValue("kubernetes") === undefined;

@@ -11,12 +11,13 @@ function commandWords(args: readonly string[]): string[] {
 }
 
 async function main(): Promise<void> {
-  // Programs ask this before they start each member, so it does not wait for the whole command line to load.
+  // Programs that manage etcd ask for its version before they start each member, so answer without loading all
+  // commands.
   if (process.argv.slice(2).join(" ") === "etcd --version")
     return (await import("../etcd/command/print-version.ts")).printVersion();
   const isMember = ["node", "etcd"].includes(process.argv[2] ?? "");
   const needsFlags = isMember || NEEDS_FLAGS.test(`${commandWords(process.argv.slice(2)).join(" ")} `);
-  // A restart would hide that an argument is not UTF-8.
+  // Restart Node.js only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
   if (needsFlags && hasReadableArguments(process.argv)) {
     const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
     if (isMember) sizeHeap();

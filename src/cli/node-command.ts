@@ -108,7 +108,7 @@ export function nodeCommand(): Command {
   });
 }
 
-/** Only the controller and local clusters pass these. */
+/** Options that only the controller and local clusters pass. */
 function internalOptions(): readonly Option[] {
   return [
     new Option("--peers-file <file>", 'JSON file {"name": "host:port", …}, read again for each connection'),

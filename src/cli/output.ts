@@ -22,7 +22,7 @@ export function writeOutput(part: string | Uint8Array): Promise<boolean> {
   });
 }
 
-/** The same for output that is useless unless it is complete. */
+/** Like `writeOutput`, but throws if the reader has gone away. For output such as a backup, which must be complete. */
 export async function writeOrFail(what: string, part: string | Uint8Array): Promise<void> {
   if (!(await writeOutput(part)))
     throw new SynodError("SYNOD_ERR_DISK", `The output was closed before ${what} was complete.`);

@@ -6,7 +6,9 @@ import { changeOwnVariable } from "./child-command/environment.ts";
 /** Node.js substitutes this character for bytes that are not UTF-8. */
 const REPLACEMENT = "\uFFFD";
 
-/** Without these, a write has no guard, or a member is not secure. So their options refuse an empty value. */
+/**
+ * Variables whose empty value is an error. To treat it as unset would leave a write unguarded, or a member insecure.
+ */
 const NEVER_EMPTY = ["SYNOD_LOCK_KEY", "SYNOD_FENCING_TOKEN", "SYNOD_SECURE"];
 
 /**

@@ -1,8 +1,8 @@
 import type { Narrator, Report } from "../base/text/progress.ts";
 
-/** How often a terminal shows the progress. It waits for nothing. */
+/** How often the progress is updated on a terminal. */
 const TERMINAL_MS = 1_000;
-/** The same for a log, which keeps every line. */
+/** How often the progress is printed to a file or pipe, which keeps every line. */
 const LOG_MS = 10_000;
 const CLEAR_LINE = "\u001B[K";
 
@@ -12,7 +12,9 @@ interface Output {
   write(text: string): unknown;
 }
 
-/** Runs `work`, and shows its progress. Quick work prints nothing. A terminal gets one line, which goes at the end. */
+/**
+ * Runs `work`, and shows its progress. Quick work prints nothing. A terminal gets one line, which is erased at the end.
+ */
 export async function withProgress<T>(
   title: string,
   work: (report: Report) => T | Promise<T>,

@@ -5,10 +5,12 @@ import { endWhenOutputFails } from "./output.ts";
 import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
 import { rootCommand } from "./root-command.ts";
 
-/** A poll on this machine. It waits for no disk and no link. */
+/** How often `stopWithLauncher` checks that the launcher is alive. */
 const CHECK_MS = 100;
 
-/** These commands start sooner without the code of the others, and a member stays smaller. */
+/**
+ * Builds the command line. Commands such as `node` load only their own code, so they start sooner and take less memory.
+ */
 async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
   if (name === "node") return rootCommand({ [name]: [(await import("./node-command.ts")).nodeCommand()] });
   if (name === "etcd")

@@ -141,7 +141,10 @@ function securityNote({ name, security, peers }: Status): string {
   return [...security.problems, ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
 }
 
-/** The way back for a cluster that restored volumes have left without a quorum. In a fork, no side is the newest. */
+/**
+ * A note on how to recover a cluster that restored volumes have left without a quorum. Null in a fork, because neither
+ * side is then the newest.
+ */
 function oldCopiesNote(all: readonly Status[]): string | null {
   if (all.some(({ health, forks }) => health.ready || forks !== undefined)) return null;
   // A fenced member may know only the voters that it began with.

@@ -3,7 +3,9 @@ import { editDistance } from "../base/input/nearest.ts";
 
 /** Options and arguments that take any text. Only reads have a "prefix": `kv del --prefix` takes a "key". */
 const ANY_TEXT: ReadonlySet<string> = new Set(["value", "prefix", "command"]);
-/** Those that take any text but the empty one. A line break separates endpoints. */
+/**
+ * Options and arguments that take any text but the empty one. "endpoint" is here because line breaks may separate URLs.
+ */
 const NON_EMPTY_TEXT: ReadonlySet<string> = new Set(["key", "lock-key", "password", "endpoint"]);
 
 /** The variables that users set. */
@@ -46,7 +48,7 @@ function checkFirst(taker: Option | Argument, isOption: boolean): void {
     if (NON_EMPTY_TEXT.has(name)) return parse(text, earlier);
     if (text.trim() === "" || /\p{Cc}/u.test(text))
       throw new InvalidArgumentError("It must not be blank, or have a line break or another control character.");
-    // Without quotes, that variable gives no value at all, and the next option takes its place.
+    // An unset shell variable without quotes gives no value at all, so the next option would be taken as the value.
     if (isOption && text.startsWith("--")) throw new InvalidArgumentError("It looks like an option, not like a value.");
     return parse(text, earlier);
   });

@@ -31,7 +31,7 @@ export const UNCONDITIONAL = -1;
  *     compact            type u8, retry u8, retry fields, revision u53
  *     setAlarm           type u8, kind u8, member i64, raised u8
  *     swapAttributes         type u8, body as in attributes-table.ts
- *     setArchiveWatermark        type u8, body as in archive-table.ts
+ *     setArchiveWatermark type u8, body as in archive-table.ts
  *     changeUsers        type u8, body as in etcd-users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.

@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_RESTORED_COUNTER } from "../../store/snapshot-validation.ts";
 import type { Position } from "../../store/position.ts";
 
-/** The id of a timeline. */
+/** Identifies a timeline. File names and `--cluster` write it as `CLUSTER.NUMBER`. */
 export interface TimelineId {
   readonly cluster: string;
   /** Starts at 1. It rises when the cluster contradicts its archive, because its volumes went back in time. */
@@ -12,20 +12,26 @@ export interface TimelineId {
 
 /**
  * A full backup or a segment, with the position at its end. Its name holds all of these fields, so listings describe
- * the archive. The file repeats or hashes to what a restore relies on.
+ * the archive. The fields that a restore relies on are verified against the file's contents.
  *
- *     PREFIX-….backup     the prefix has the cluster, the timeline and the slot of this full backup
+ *     PREFIX-….backup     the prefix has the cluster, the timeline's number and the slot of this full backup
  *     PREFIX/….segment    the log after it
  */
 export interface ArchiveFile extends Position, TimelineId {
   readonly name: string;
   readonly kind: "backup" | "segment";
-  /** A segment has the slots after this one. For a full backup, the archive had reached this slot before. */
+  /**
+   * A log segment holds the slots after this one. For a full backup, this is the slot at which the archive had ended
+   * before, which tells a lost segment from a gap.
+   */
   readonly afterSlot: number;
-  /** The range of the leaders' times in its entries, in milliseconds since 1970. A full backup has its last entry's. */
+  /**
+   * The earliest and latest timestamp of the entries, in milliseconds since 1970. For a full backup, both are the
+   * timestamp of its last entry.
+   */
   readonly earliestMs: number;
   readonly latestMs: number;
-  /** The archiver's time of a full backup, which only retention reads. 0 for a segment. */
+  /** When a full backup was saved, by the archiver's clock. Retention uses it. 0 for a log segment. */
   readonly savedMs: number;
   /** The size of a segment's entries before compression. 0 for a full backup. */
   readonly logBytes: number;
@@ -65,7 +71,7 @@ export function fileName(file: Omit<ArchiveFile, "name">, digest: string): strin
   return `${prefixOf(file)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${file.kind}`;
 }
 
-/** Null for any other file. */
+/** Parses the name of a full backup or a log segment. Returns null for any other name. */
 export function parseFileName(name: string): ArchiveFile | null {
   const [, cluster, timelineNumber, slot, numbers, kind] = NAME.exec(name) ?? [];
   if (numbers === undefined) return null;
@@ -113,12 +119,12 @@ export function isSegment({ kind }: ArchiveFile): boolean {
   return kind === "segment";
 }
 
-/** The file covers the states from this slot to its own. */
+/** The slot of the earliest state that the file covers. A full backup covers only the state at its own slot. */
 export function firstSlot(file: ArchiveFile): number {
   return isBackup(file) ? file.slot : file.afterSlot;
 }
 
-/** Of two files that begin together, the longer comes first. */
+/** Sorts files by their first slot. Of two that begin at the same slot, the longer comes first. */
 export function byBeginning(a: ArchiveFile, b: ArchiveFile): number {
   return firstSlot(a) - firstSlot(b) || b.slot - a.slot;
 }
@@ -131,7 +137,7 @@ export function logBytesOf(files: readonly ArchiveFile[]): number {
   return files.reduce((sum, { logBytes }) => sum + logBytes, 0);
 }
 
-/** In ISO 8601. */
+/** The latest timestamp in a file, in ISO 8601. */
 export function timeOf({ latestMs }: Pick<ArchiveFile, "latestMs">): string {
   return new Date(latestMs).toISOString();
 }

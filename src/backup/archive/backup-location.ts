@@ -73,7 +73,8 @@ export async function isEmptyArchive(location: string): Promise<boolean> {
   if (location === "-" || location.endsWith(".backup")) return false;
   if (!URL_LIKE.test(location)) {
     await reading(location, () => stat(dirname(location)));
-    // A link to a disk that is not mounted exists, and then fails below.
+    // A symbolic link to an unmounted disk must not pass for an empty archive. `lstat` finds the link, and
+    // `isDirectory` then throws.
     if ((await reading(location, async () => lstatSync(location, { throwIfNoEntry: false }))) === undefined)
       return true;
   }

@@ -15,24 +15,27 @@ import {
   type ArchiveFile,
 } from "./archive-file.ts";
 
-/** How often a reader lists an archive that changes under its hands. */
+/** The most times that a reader lists an archive while an archiver keeps changing it. */
 const MAX_LISTINGS = 10;
 const PARALLEL_DELETES = 16;
 
-/** The files of one timeline of one cluster. */
+/** The full backups and log segments of one cluster. A cluster that went back in time has several timelines. */
 export interface Timeline extends TimelineId {
-  /** The value for `--cluster`. It includes the timeline if the cluster has several. */
+  /** The value for `--cluster`: the cluster's id, and the timeline's number if the cluster has several. */
   readonly id: string;
-  /** All of its files by slot, and the last one. They include the corrupt ones, so that no restore ends early. */
+  /**
+   * All files, sorted by slot; `end` is the last. Corrupt files are included, so that a restore fails instead of
+   * silently ending early.
+   */
   readonly files: readonly ArchiveFile[];
   readonly end: ArchiveFile;
   /** A message for each file that is known to be corrupt, by its name. */
   readonly corruption: ReadonlyMap<string, string>;
-  /** The other files. */
+  /** The intact files, split wherever slots are missing. */
   readonly ranges: readonly ContiguousRange[];
-  /** The header of its newest full backup that has an intact one. Null if there is none, or with `unreadable`. */
+  /** The newest intact header of a full backup. Null if there is none, or if `unreadable` is set. */
   readonly facts: BackupFacts | null;
-  /** Why the store has not delivered that header, for example because the file is in cold storage. */
+  /** Why the store could not deliver the header for `facts`, for example because the file is in cold storage. */
   readonly unreadable?: SynodError;
 }
 
@@ -45,11 +48,11 @@ export interface Catalog {
 }
 
 /**
- * Lists an archive, and reads one header of each timeline. Throws if the store cannot be listed. An unreadable header
- * fails only those who need it, through `requireFacts`.
+ * Lists an archive, and reads the newest full backup's header in each timeline. Throws if the store cannot be listed.
+ * An unreadable header fails only the callers of `requireFacts`.
  *
- * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no directory has
- * appeared since, and a problem counts only if two listings show it.
+ * A listing is not atomic: a concurrent merge can move entries into a directory that was already listed. So we list
+ * again if the top level has changed meanwhile, and report a problem only if two listings in a row show it.
  */
 export async function readCatalog(store: BackupStore): Promise<Catalog> {
   let top = await store.list();
@@ -63,7 +66,10 @@ export async function readCatalog(store: BackupStore): Promise<Catalog> {
   }
 }
 
-/** Calls `use` again with a new catalog if it misses a file, because an archiver may have merged that one. */
+/**
+ * Runs `use`, and repeats it with a fresh catalog if a file has vanished, because an archiver may have merged that file
+ * into a larger one.
+ */
 export async function relisting<T>(first: Catalog, use: (catalog: Catalog) => Promise<T>): Promise<T> {
   for (let tries = 1, catalog = first; ; tries++, catalog = await readCatalog(first.store)) {
     try {
@@ -95,7 +101,7 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   };
 }
 
-/** Adds the files in the `last` directories that are `wanted`. */
+/** The `wanted` entries of the top level, and the contents of the newest log directories among them, at most `last`. */
 async function listDirectories(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
   const listing = new Map([...top].filter(([name]) => wanted(name)));
   const directories = [...listing.keys()].filter((name) => LOG_DIRECTORY.test(name)).sort();
@@ -105,8 +111,9 @@ async function listDirectories(store: BackupStore, top: Listing, wanted: (name: 
 }
 
 /**
- * The full backups of a timeline and its newest segments, by slot. That takes two listings at any age. The directory
- * before the last one counts, because a second archiver takes a while to see a new full backup.
+ * The full backups of a timeline and its newest log segments, sorted by slot. Only the last two log directories are
+ * listed, however old the archive is. One would not do, because a second archiver writes to the previous directory
+ * until it sees the new full backup.
  */
 export async function newestFiles(store: BackupStore, top: Listing, timeline: TimelineId): Promise<ArchiveFile[]> {
   return filesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(timeline)}-`), 2));
@@ -154,12 +161,12 @@ export function timelineOf({ timelines }: Catalog, id: TimelineId): Timeline | u
   return timelines.find((timeline) => idOf(timeline) === idOf(id));
 }
 
-/** By slot. */
+/** The files that are not known to be corrupt, sorted by slot. */
 export function intactFiles({ ranges }: Timeline): ArchiveFile[] {
   return ranges.flatMap(({ files }) => files);
 }
 
-/** One message for each file that is known to be corrupt, missing or contradicted without a replay. */
+/** One message for each problem that the catalog shows without a replay: corrupt, missing or contradicting files. */
 export function problemsOf({ id, ranges, corruption }: Timeline): string[] {
   const contradiction = findContradiction(ranges)?.map(({ name }) => name);
   return [
@@ -169,7 +176,7 @@ export function problemsOf({ id, ranges, corruption }: Timeline): string[] {
   ];
 }
 
-/** Deletes files in no order, with their marks. */
+/** Deletes files in parallel, and the markers of the corrupt ones. */
 export async function removeFiles(
   store: BackupStore,
   { corruption }: Timeline,

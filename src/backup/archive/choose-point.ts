@@ -8,17 +8,20 @@ import { orCorruption } from "./corruption.ts";
 import { idOf, isSegment, type ArchiveFile, timeOf } from "./archive-file.ts";
 import { loggedAt, readSegment } from "./log-segment.ts";
 
-/** A refusal must fit into a condition. `synod backup list` shows all problems. */
+/** How many problems an error names, because it must fit into a Kubernetes condition. `synod backup list` shows all. */
 const MAX_PROBLEMS = 2;
 
 const NOT_COVERED = "The archive does not cover";
 
-/** Whether the archive lacks the point, which differs from having it twice. A job passes on only an error's text. */
+/**
+ * Whether the error says that the archive lacks the point, rather than that the point is ambiguous. This reads the
+ * message, because a Kubernetes job passes on only an error's text.
+ */
 export function isNotCovered(error: unknown): boolean {
   return error instanceof SynodError && error.message.includes(NOT_COVERED);
 }
 
-/** The point that a person asks for. Without a revision or a time, it is the end. */
+/** The restore point that the user asks for. Without a revision or a time, it is the end of the archive. */
 export interface Point {
   readonly revision?: number | undefined;
   /** Milliseconds since 1970, by the clock of the leader that logged a write. */
@@ -27,7 +30,10 @@ export interface Point {
   readonly cluster?: string | undefined;
 }
 
-/** The last state with `revision`. A replay reads up to `lastSlot` for it, and fails unless it reaches `leastSlot`. */
+/**
+ * The target of a replay: the last state with `revision`. The replay reads up to `lastSlot`, and fails unless it
+ * reaches `leastSlot`.
+ */
 interface Goal {
   readonly revision: number;
   readonly leastSlot: number;
@@ -97,8 +103,9 @@ export function rangeWith({ ranges }: Timeline, { slot }: Pick<Moment, "slot">):
 }
 
 /**
- * The last entry that was logged by a time. The archive vouches for it only if it also has the next entry, or a later
- * state with the same revision. Throws if a leader's clock went back across that time.
+ * The last entry that was logged by `timeMs`, or null if an unarchived write could lie between that entry and `timeMs`.
+ * The archive rules that out if it has the next entry, or a later state with the same revision. Throws if a leader's
+ * clock went back across `timeMs`.
  */
 async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number): Promise<Moment | null> {
   const isLater = ({ latestMs }: Moment): boolean => latestMs > timeMs;
@@ -122,7 +129,9 @@ async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number):
   return isFollowed || last.latestMs === timeMs ? last : null;
 }
 
-/** The entries of a segment whose times include `timeMs`. For any other file, its end says enough. */
+/**
+ * The entries of a log segment that spans `timeMs`. Any other file is not read, and is represented by its last entry.
+ */
 async function momentsIn(store: BackupStore, file: ArchiveFile, timeMs: number): Promise<Moment[]> {
   if (!isSegment(file) || timeMs < file.earliestMs || timeMs > file.latestMs) return [file];
   const read = readSegment(store, file);

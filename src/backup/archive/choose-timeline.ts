@@ -1,11 +1,15 @@
-// Which timeline does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
+// Chooses the timeline that a restore takes. Clocks can be wrong, so only records of succession count: the origin of a
+// restored cluster, and the files of `synod backup choose`. Decision 63 has the reasons.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/directory/origin.ts";
 import { type Catalog, type Timeline, intactFiles, unreadableIn } from "./catalog.ts";
 import { idOf, isBackup, timeOf } from "./archive-file.ts";
 import { loggedAt, readSegment } from "./log-segment.ts";
 
-/** A choice is one empty file for each timeline that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
+/**
+ * `synod backup choose` writes one empty file for each replaced timeline, named
+ * `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`.
+ */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
 
 export const CHOOSE_ONE = "Choose one with --cluster";
@@ -15,20 +19,26 @@ interface Succession {
   readonly successor: string;
   readonly other: string;
   readonly revision: number;
-  /** Choices count from 1. An origin has 0, because it is older than any choice that names its cluster. */
+  /**
+   * Orders the records. Choices count from 1. A record from a cluster's origin has 0, because the origin is older than
+   * any choice that names the cluster.
+   */
   readonly number: number;
-  /** A person said that the successor replaces the other. A mere descendant may be a drill. */
+  /**
+   * Whether the user said that the successor replaces the other timeline, which allows pruning it. Being restored from
+   * a timeline is not enough, because a drill is too.
+   */
   readonly replaces: boolean;
 }
 
 /** The timelines that no other succeeds. A restore chooses by itself only if there is one. */
 export function candidatesOf(catalog: Catalog, records = validRecords(catalog)): Timeline[] {
   const { timelines } = catalog;
-  // A lost cluster may be created again without its data, for example by a GitOps tool.
+  // Ignore clusters that never had a key: a GitOps tool, for example, may recreate a lost cluster without its data.
   const used = timelines.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
   if (used.length === 0) return timelines.slice(-1);
   const left = used.filter((each) => !records.some(({ other }) => other === idOf(each)));
-  // An interrupted choice can leave timelines that succeed each other in a circle. Nobody has decided against those.
+  // An interrupted `synod backup choose` can leave timelines that succeed each other in a cycle. They stay candidates.
   const reached = new Set(left.map(idOf));
   for (const id of reached) for (const { successor, other } of records) if (successor === id) reached.add(other);
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
@@ -39,14 +49,17 @@ export function leftOutBy(catalog: Catalog, source: Timeline | null): Timeline[]
   return candidatesOf(catalog).filter((each) => each !== source && !isUnused(each));
 }
 
-/** Judges one timeline by the records. */
+/** What the records of succession mean for the archiver of the timeline `own`. */
 export function standingOf(catalog: Catalog, own: Timeline) {
   const records = validRecords(catalog);
   const replacing = records.filter(({ successor, replaces }) => replaces && successor === idOf(own));
   return {
-    /** Whether a restore without options gives its keys. */
+    /** Whether a restore without options gives the keys of `own`. */
     isChosen: candidatesOf(catalog, records).every((each) => each === own || (isUnused(each) && isUnused(own))),
-    /** Itself, and the timelines that a person has replaced with it and that have changed no key since. */
+    /**
+     * The timelines that this archiver may prune: its own, and those that the user has replaced with it and that have
+     * changed no key since.
+     */
     pruned: [own, ...catalog.timelines.filter((each) => replacing.some(({ other }) => other === idOf(each)))],
   };
 }
@@ -74,8 +87,9 @@ function choicesIn(names: readonly string[]): Succession[] {
 }
 
 /**
- * A cluster succeeds the ends that its restore saw, and its ancestors as far as it has their writes. An ancestor has no
- * timeline in the origin, so it counts only if the archive has just one.
+ * The records of succession in a cluster's origin. The cluster succeeds the timelines as its restore saw them, and its
+ * ancestors as far as it has their writes. The origin has no timeline number for an ancestor, so an ancestor counts
+ * only if it has a single timeline.
  */
 function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Succession[] {
   const { ancestors = [], archive } = timeline.facts?.origin ?? {};
@@ -96,7 +110,10 @@ function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Su
   }));
 }
 
-/** The ends that a cluster records if it begins from `source`. Older timelines already have a successor. */
+/**
+ * The ends of the timelines, for the origin of a cluster that is restored from `source`. The limit drops old timelines
+ * first, because they already have a successor.
+ */
 export function endsSeen(catalog: Catalog, source: Timeline): ArchivedEnd[] {
   return [...new Set([source, ...candidatesOf(catalog), ...catalog.timelines.toReversed()])]
     .slice(0, MAX_ANCESTORS)
@@ -140,7 +157,9 @@ export function noArchive({ store, names }: Catalog): SynodError {
   return noRestorePoint(`${store.locate("")} ${names.length === 0 ? "is empty" : instead}.`);
 }
 
-/** Its id and its last write. A full backup does not know when its last key changed. */
+/**
+ * Describes a timeline by its id and its last write. If only a full backup has that write, the time is an upper bound.
+ */
 export async function describeTimeline({ store }: Catalog, timeline: Timeline): Promise<string> {
   const { id, end } = timeline;
   const file = intactFiles(timeline).find(({ revision }) => revision === end.revision) ?? end;

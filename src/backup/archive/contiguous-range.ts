@@ -30,7 +30,10 @@ export function splitIntoRanges(files: readonly ArchiveFile[]): ContiguousRange[
   });
 }
 
-/** After a gap, the archiver's next full backup says where the archive had ended. */
+/**
+ * Describes the files that were lost before a range, or returns null for a mere gap. The first full backup after a gap
+ * records where the archive had ended. If the previous range ends earlier than that, files were lost.
+ */
 function findMissing(previous: number | undefined, from: number, start: ArchiveFile | undefined): string | null {
   if (previous === undefined) return start === undefined ? `the full backup before slot ${from + 1}` : null;
   const archived = Math.min(from, start?.afterSlot ?? from);

@@ -4,9 +4,12 @@ import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
 import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
 import { readChecksummed } from "./log-segment.ts";
 
-/** An empty file with a file's name and this ending records its corruption for all who list the archive. */
+/** The suffix of the empty file that marks an archived file as corrupt, so that every listing shows the corruption. */
 export const CORRUPT = ".corrupt";
-/** The scrubber reads the archive once a day, within these bytes per millisecond. */
+/**
+ * The scrubber aims to read the whole archive once a day. `slowest` and `fastest` bound its rate, in bytes per
+ * millisecond.
+ */
 const SCRUB = { everyMs: 86_400_000, slowest: 4, fastest: 4_000, filesPerStep: 16 };
 
 /** The result of `read`, or a message that names the corrupt file. A store that fails proves no corruption, and throws. */
@@ -40,8 +43,9 @@ export class Scrubber {
   }
 
   /**
-   * `nowMs` is monotonic. An unreadable file of the timeline `own` throws in each step, because a restore of this
-   * cluster may need it. One of another timeline is only a warning.
+   * Verifies the next few files, if the rate allows it. `nowMs` is monotonic. Throws in each step while a file of the
+   * timeline `own` is unreadable, because a restore of this cluster may need it. An unreadable file of another timeline
+   * is only a warning.
    */
   async step(store: BackupStore, files: readonly ArchiveFile[], own: TimelineId, nowMs: number): Promise<void> {
     if (!files.some(({ name }) => name === this.#unreadable?.name)) this.#unreadable = null;
@@ -60,7 +64,7 @@ export class Scrubber {
       if (isSound === false) await markCorrupt(store, file);
       this.#lastName = file.name;
       this.#notBeforeMs += file.bytes / rate;
-      // A full backup may be large, and merges wait for this step.
+      // Stop after a full backup, because it may be large, and merging waits for this step.
       if (isBackup(file)) return;
     }
   }

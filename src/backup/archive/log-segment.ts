@@ -22,7 +22,10 @@ import { fileName, logBytesOf, type ArchiveFile, prefixOf } from "./archive-file
  */
 const FIRST_LINE = Buffer.from(`synod segment ${BACKUP_FORMAT}\n`);
 const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
-/** A bucket answers slowly, and most segments are small. These bound the downloads ahead of their reader. */
+/**
+ * How far downloads may run ahead of their reader. Prefetching pays because a bucket has a high latency, and most
+ * segments are small.
+ */
 const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
@@ -49,7 +52,7 @@ export async function addSegment(store: BackupStore, { entries, backupSlot, ...a
   for (const entry of entries) writeEntry(writer, entry);
   const [log, last] = [writer.view(), entries.at(-1)];
   assert(last !== undefined && log.length < MAX_SEGMENT_BYTES, "a segment has entries, and a bounded size");
-  // Without the size, Zstandard takes megabytes to write or to read the smallest segment.
+  // Without `pledgedSrcSize`, Zstandard allocates megabytes to write or to read even the smallest segment.
   const bytes = Buffer.concat([FIRST_LINE, await promisify(zstdCompress)(log, { pledgedSrcSize: log.length })]);
   const times = entries.map(loggedAt);
   const { value: _, ...end } = last;
@@ -84,7 +87,7 @@ export async function readChecksummed(store: BackupStore, file: ArchiveFile): Pr
   throw badSegment(store, file, "its bytes or its name were changed");
 }
 
-/** Throws as `readChecksummed` does. */
+/** Reads, verifies and decodes a log segment. Throws `SYNOD_ERR_BAD_BACKUP`, and any error from the store. */
 export async function readSegment(store: BackupStore, file: ArchiveFile): Promise<LogEntry[]> {
   const bytes = await readChecksummed(store, file);
   if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment(store, file, "it has another format");
@@ -112,7 +115,7 @@ export function* prefetch(store: BackupStore, segments: readonly ArchiveFile[]):
   const ahead: Download[] = [];
   for (const file of segments) {
     const read = readSegment(store, file);
-    // The caller may end before it waits for this one.
+    // Avoid an unhandled rejection, because the caller may stop before it awaits this download.
     read.catch(() => {});
     ahead.push({ file, read });
     while (ahead.length >= PREFETCH.segments || logBytesOf(ahead.map((each) => each.file)) >= PREFETCH.bytes)

@@ -6,12 +6,12 @@ import { markCorrupt, orCorruption } from "./corruption.ts";
 import { byBeginning, isBackup, isSegment, logBytesOf, type ArchiveFile } from "./archive-file.ts";
 import { addSegment, prefetch } from "./log-segment.ts";
 
-/** The log in one merged segment. It bounds the memory of a merge. */
+/** The most uncompressed log in one merged segment, which bounds the memory of a merge. */
 export const MERGED_BYTES = 2 * 1024 * 1024;
 /** At the end of the log, this many small segments gather before a merge. */
 const MIN_PARTS = 32;
 
-/** Segments without a hole, in the order of their beginnings, which follow the same full backup. */
+/** Contiguous log segments after the same full backup, sorted by first slot. They are the parts of one merge. */
 interface Batch {
   readonly backupSlot: number;
   readonly parts: ArchiveFile[];
@@ -21,17 +21,18 @@ interface Batch {
 }
 
 /**
- * Replaces runs of small segments with one each. Marks the parts that are corrupt or contradict each other. Throws any
- * error from the store.
+ * Merges runs of small log segments into one segment each. Marks segments as corrupt if they fail their check or
+ * contradict each other. Throws any error from the store.
  *
- * A part is deleted only for a file that was read from the store, and covers strictly more. So no two archivers can
- * each delete the other's copy, and a merge is safe to interrupt.
+ * A segment is deleted only after a segment that covers strictly more slots has been read back from the store. So two
+ * archivers cannot each delete the other's copy, and a merge is safe to interrupt.
  */
 export async function mergeSegments(store: BackupStore, timeline: Timeline): Promise<void> {
   const batches = batchesOf(timeline);
   for (const batch of batches) {
     const parts = batch === batches.at(-1) ? dueAtEnd(batch.parts) : batch.parts;
-    // The leftovers of an earlier merge come first. So an archiver that may not delete adds no copy after copy.
+    // Finish an earlier merge before starting a new one. Otherwise an archiver without the permission to delete would
+    // add another merged copy each time.
     const wider = parts.find((part, at) => coversMore(part, parts[at + 1] ?? part));
     const whole = wider ?? (await addMerged(store, { ...batch, parts }));
     if (whole === null || timeline.corruption.has(whole.name)) continue;
@@ -57,8 +58,9 @@ function batchesOf(timeline: Timeline): Batch[] {
 }
 
 /**
- * A part waits until those after it are as large, so each byte is copied only a few times. Parts that overlap do not
- * wait, because they may contradict each other.
+ * The segments at the end of the log that are due for a merge. A segment waits until those after it are together as
+ * large, so each byte is copied only a few times. Overlapping segments do not wait, because they may contradict each
+ * other.
  */
 function dueAtEnd(parts: ArchiveFile[]): ArchiveFile[] {
   const overlaps = (part: ArchiveFile, at: number): boolean => (parts[at + 1]?.afterSlot ?? Infinity) < part.slot;
@@ -70,7 +72,10 @@ function coversMore(whole: Pick<ArchiveFile, "afterSlot" | "slot">, { afterSlot,
   return whole.afterSlot <= afterSlot && slot <= whole.slot && whole.slot - whole.afterSlot > slot - afterSlot;
 }
 
-/** Null if the parts are unfit, or if no file could cover more than they do. */
+/**
+ * Stores the parts as one segment. Returns null if a part is corrupt, or if the result would cover no more than each
+ * part does.
+ */
 async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch): Promise<ArchiveFile | null> {
   const { cluster, timelineNumber, afterSlot } = parts[0] ?? end;
   if (parts.every((part) => !coversMore({ ...end, afterSlot }, part) && part.checksum === end.checksum)) return null;
@@ -78,7 +83,7 @@ async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch):
   return entries && addSegment(store, { cluster, timelineNumber, afterSlot, backupSlot, entries });
 }
 
-/** The entries of the parts, each once. Null if it has marked a part. */
+/** The entries of the parts, without duplicates. Returns null if a part had to be marked as corrupt. */
 async function readTogether(store: BackupStore, parts: readonly ArchiveFile[]): Promise<LogEntry[] | null> {
   const all: LogEntry[] = [];
   let last: ArchiveFile | undefined;
@@ -92,7 +97,10 @@ async function readTogether(store: BackupStore, parts: readonly ArchiveFile[]): 
   return all;
 }
 
-/** Whether a segment's entries pass through the ends of the others. Nothing says which side is wrong, so it marks both. */
+/**
+ * Whether the `entries` of `own` have the same checksum as each of `others` at its last slot. On a mismatch, both
+ * segments are marked as corrupt, because nothing says which one is wrong.
+ */
 async function agree(
   store: BackupStore,
   own: ArchiveFile,

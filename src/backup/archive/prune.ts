@@ -16,8 +16,9 @@ export interface Retention {
  * Deletes the files that no point within the retention needs, in `own` and in the timelines that it replaces. Returns
  * their number. It writes nothing, and is safe to interrupt and to run twice at once. Throws any error from the store.
  *
- * Everything stays from the newest intact backup on that both clocks call old. Each clock judges its own reading, so
- * one that is wrong, or was wrong, expires nothing early.
+ * Only files before an intact full backup are deleted, and only if that backup is older than the retention by both the
+ * leader's and the archiver's clock. Each clock is compared with its own earlier reading, so one wrong clock expires
+ * nothing early.
  */
 export async function prune(catalog: Catalog, own: Timeline, retention: Retention): Promise<number> {
   const { store } = catalog;
@@ -41,7 +42,7 @@ export async function prune(catalog: Catalog, own: Timeline, retention: Retentio
   return deleted;
 }
 
-/** The full backups that the archiver's clock calls old, and that have files before them. */
+/** The full backups that are older than the retention by the archiver's clock, and that have files before them. */
 export function oldBackups(timeline: Timeline, { nowMs, retentionMs }: Omit<Retention, "leaderMs">): ArchiveFile[] {
   return intactFiles(timeline).filter(
     (file) => isBackup(file) && file !== timeline.files[0] && nowMs - file.savedMs >= retentionMs,

@@ -26,7 +26,8 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
   const { state, facts } = await readBase(store, goal, narrator);
   const corruption = new Set<string>();
   await narrator.progress("replaying the log", (report) =>
-    // It goes on from the state that it has. A new beginning could lose the race with each next merge.
+    // After a new listing, the replay continues from the state that it has reached. If it started over, each attempt
+    // could lose a file to the next merge.
     relisting(catalog, async (current) => {
       const files = intactFiles(timelineOf(current, timeline) ?? timeline).filter(({ slot }) => slot > state.slot);
       const ends = Map.groupBy(files, ({ slot }) => slot);
@@ -83,7 +84,10 @@ async function readBase(
   throw failed(corruption.join(" "));
 }
 
-/** After each entry, the state must be the one that a member had, and that of all files which end at its slot. */
+/**
+ * Applies the entries of one log segment, up to the goal. After each entry, the state's checksum must match the one
+ * that a member recorded, and that of every file which ends at this slot.
+ */
 function apply(
   state: StoreState,
   source: ArchiveFile,
@@ -109,7 +113,10 @@ function apply(
   return "more";
 }
 
-/** A cluster raises its state version once its members know it. It cannot ask those who read its archive. */
+/**
+ * The state version that these commands upgrade to, if this release does not know it. That can happen because a cluster
+ * upgrades once its members are ready, and cannot ask the readers of its archive.
+ */
 function laterVersion(commands: readonly Uint8Array[]): number | null {
   for (const bytes of commands) {
     const command = bytes[0] === ENGINE_COMMANDS.upgradeStateVersion.code ? decodeEngineCommand(bytes) : null;

@@ -9,14 +9,17 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { defaultFetch } from "../../security/credentials/authenticated-fetch.ts";
 import type { Position } from "../../store/position.ts";
 
-/** The next member is asked too after this long. A frozen member then costs a fifth of the promised five seconds. */
+/**
+ * If a member has not answered after this long, the next one is asked too. So a frozen member costs only one of the
+ * five seconds within which a write must be archived.
+ */
 const PATIENCE_MS = 1_000;
-/** How long a member may be silent. It only ends a call, and never delays the next member's turn. */
+/** A call fails if the member sends nothing for this long. Asking the next member does not wait for that. */
 const SILENCE_MS = { log: 5_000, backup: 30_000 };
-/** One endpoint may be a load balancer, which leads to another member each time. */
+/** Even a single endpoint is tried this often, because a load balancer may lead to another member each time. */
 const MIN_ATTEMPTS = 3;
 
-/** Both are called for each request, so that the archiver follows a change. */
+/** Where the members are, and the cluster keys. Both are read for each request, so that a change needs no restart. */
 export interface Access {
   endpoints(): readonly string[];
   keys(): Promise<KeyRing | null>;
@@ -36,8 +39,9 @@ export class ArchiverClient {
   }
 
   /**
-   * The log after a position, or only the cluster's own position. It returns a gap, a fork or another cluster only if
-   * no member continues the log. Throws the first error if no member has a quorum.
+   * Reads the log after a position. Without `after`, it reads only the cluster's current position. The page reports a
+   * gap, a fork or another cluster only if no member can continue the log. Throws the first error if no member has a
+   * quorum.
    */
   async read(after?: { readonly cluster: string; readonly end: Position }): Promise<LogPage> {
     const { slot, revision, checksum } = after?.end ?? {};

@@ -25,17 +25,26 @@ import { continues } from "./archiver-client.ts";
 import { type TimelineWriter, openTimeline } from "./timeline-writer.ts";
 import { removeLeftovers } from "./scratch-directory.ts";
 
-/** One segment a second leaves four of the promised five seconds for an election and an upload. */
+/**
+ * How often a log segment is stored. We promise to archive a write within five seconds, which leaves four for an
+ * election and an upload.
+ */
 const SEGMENT_MS = 1_000;
-/** How often the other tasks look for work. */
+/** How often `save` and `report` check for work. */
 const LOOK_MS = 200;
 /** An unchanged report is repeated, because another archiver's may have replaced it. */
 const REPORT_MS = 10_000;
-/** The pause between two inspections. A bucket charges for each listing, so it grows with their number. */
+/**
+ * The pause between two inspections of the archive. It grows with the number of log directories, because a bucket
+ * charges for listing each.
+ */
 const INSPECT_MS = { least: 10_000, perDirectory: 1_000 };
-/** Trouble that ends sooner, such as an election, is only logged. The own cluster has this long to answer again. */
+/**
+ * A failure is reported to the cluster once it has lasted this long, so an election is only logged. The archiver also
+ * waits this long for its own cluster before it follows another one.
+ */
 const LASTING_MS = 3_000;
-/** Kubernetes waits 30 s after SIGTERM. */
+/** How long storing the last writes may take after SIGTERM. Kubernetes kills the process after 30 s. */
 const STOP_MS = 15_000;
 const QUICK_RETRY = { firstMs: 100, mostMs: 1_000 };
 const SLOW_RETRY = { firstMs: 1_000, mostMs: 60_000 };
@@ -43,12 +52,12 @@ const SLOW_RETRY = { firstMs: 1_000, mostMs: 60_000 };
 const COPY = "archive the log";
 const SAVE = "keep a full backup";
 const TIDY = "prune, merge and verify the archive";
-/** The cluster hears the error of the first of these tasks that fails. */
+/** The tasks whose errors are reported to the cluster. If several fail, the first in this list counts. */
 const REPORTED = [COPY, SAVE, TIDY];
 
 type Verdict = Pick<ArchiveReport, "choose" | "warning">;
 
-/** A listing of the whole archive, and what it means for a writer. */
+/** A listing of the whole archive, and what to report about it. The next inspection is due at `untilMs`. */
 interface Inspection {
   readonly writer: TimelineWriter;
   readonly catalog: Catalog;
@@ -108,7 +117,7 @@ export class Archiver {
     } finally {
       cancel();
       this.#abort.abort();
-      // It deletes its temporary files, unless an upload hangs.
+      // Let the aborted `save` delete its temporary files, but do not wait for an upload that hangs.
       await atMost(clock, SEGMENT_MS, saving);
     }
   }
@@ -117,7 +126,7 @@ export class Archiver {
     while ((await this.copy()) === "behind" || this.#writer === null);
     const writer = this.#writer;
     await writer.flush(this.#options.store);
-    // Somebody may have just moved the archive, and nobody looks at it after this.
+    // Inspect once more: if somebody has just moved the archive, no later inspection would notice.
     await this.#inspect(writer);
     if (writer.backup === null) await saving;
     if (writer !== this.#writer) return this.#finish(saving);
@@ -149,7 +158,10 @@ export class Archiver {
     }
   }
 
-  /** Reads up to the end of the log, or for one segment. It stores those entries even if the cluster is gone. */
+  /**
+   * Reads the log up to its end, or for one segment, and stores the entries. Entries that were read are stored even if
+   * the cluster then stops answering.
+   */
   async copy(): Promise<"behind" | "done"> {
     const { store, clock } = this.#options;
     const writer = this.#writer;
@@ -162,7 +174,10 @@ export class Archiver {
     return outcome;
   }
 
-  /** The first segment comes before the first inspection, which lists every directory. */
+  /**
+   * Finds where the archive ends. Stores the first segment at once, so that it need not wait for the first inspection,
+   * which lists every directory.
+   */
   async #open(): Promise<"behind"> {
     const { members, archive, store, say } = this.#options;
     const now = await members.read();
@@ -178,7 +193,7 @@ export class Archiver {
     for (const untilMs = clock.nowMs() + SEGMENT_MS; !writer.isFull && clock.nowMs() < untilMs; wasAway = false) {
       const page = await members.read(writer);
       if (!continues(page, writer.cluster)) return this.#close(writer, page);
-      // Meanwhile, another archiver may have stored entries that the cluster has lost since.
+      // While this archiver was not copying, another one may have stored entries that the cluster has since lost.
       if (wasAway) await this.#leaveIfForked(writer, (await newestFiles(store, await store.list(), writer)).at(-1));
       this.#readMs = clock.nowMs();
       writer.take(page);
@@ -190,20 +205,24 @@ export class Archiver {
   async #close(writer: TimelineWriter, { cluster }: LogPage): Promise<"behind"> {
     if (cluster !== writer.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
-    // Another archiver may already store a different future. Only writes are worth the risk of contradicting it.
+    // Another archiver may already have stored different entries for these slots. Only writes are worth the risk of
+    // contradicting it, so a few waiting renewals are dropped.
     if (writer.isDue) await writer.flush(this.#options.store);
     this.#writer = null;
     return "behind";
   }
 
-  /** Somebody else has stored `end`. If the cluster was never there, its next entries need a timeline of their own. */
+  /**
+   * Leaves the timeline if another archiver has extended it to a state, `end`, that this cluster never had. The
+   * cluster's next entries then need a timeline of their own.
+   */
   async #leaveIfForked(writer: TimelineWriter, end: ArchiveFile | undefined): Promise<void> {
     const { stored } = writer;
     if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
     if ((await this.#isForeign(end)) && writer === this.#writer) this.#writer = null;
   }
 
-  /** Whether the file's cluster says that it was never in that state. */
+  /** Whether the cluster says that it never had the state at which this file ends. */
   async #isForeign(end: ArchiveFile): Promise<boolean> {
     const page = await this.#options.members.read({ cluster: end.cluster, end });
     return page.cluster === end.cluster && page.outcome === "forked";
@@ -248,7 +267,9 @@ export class Archiver {
     return (this.#untidy = this.#inspection = { writer, catalog, verdict, untilMs: clock.nowMs() + pauseMs });
   }
 
-  /** Works once on each inspection. Pruning comes first, because the rest may need room. */
+  /**
+   * Prunes, scrubs and merges, once after each inspection. Pruning comes first, because the others may need free space.
+   */
   async tidy(): Promise<void> {
     const { store, members, name, retentionMs, say, clock } = this.#options;
     const inspection = this.#untidy;
@@ -274,7 +295,7 @@ export class Archiver {
     const lasting = REPORTED.map((task) => this.#failures.get(task)).find(
       (failure) => failure !== undefined && atMs - failure.sinceMs >= LASTING_MS,
     );
-    // A restart must not clear the last error before it has seen the archive.
+    // A restarted archiver must not clear the error that it last reported before it has inspected the archive.
     const verdict = this.#inspection?.writer === this.#writer && { ...this.#inspection.verdict, error: "" };
     const report = { name, ...this.#writer?.progress, ...verdict, ...(lasting && { error: reportable(lasting.text) }) };
     const text = JSON.stringify([this.#cluster, report]);

@@ -1,4 +1,5 @@
-// The process of `checkInChild`. It ends with its parent, which alone decides what a signal to their group means.
+// The child process of `checkInChild`. It exits with its parent. It ignores stop signals to their process group,
+// because a stopping archiver may still need this check.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { SILENT } from "../../base/text/progress.ts";
 import { checkBackup } from "../restore/save-and-check.ts";

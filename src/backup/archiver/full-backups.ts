@@ -14,11 +14,17 @@ import type { ArchiverClient } from "./archiver-client.ts";
 import type { TimelineWriter } from "./timeline-writer.ts";
 import { makeScratch, removeScratch } from "./scratch-directory.ts";
 
-/** A restore replays no more than this, unless the state itself is large. */
+/**
+ * Bounds the log that a restore must replay. A full backup is due after `ms`, or once the log exceeds both `bytes` and
+ * `backups` times the size of the last one.
+ */
 const MAX_LOG = { bytes: 1024 * 1024 * 1024, backups: 2, ms: 24 * 3_600_000 };
-/** An archive that is too slow has one gap after another. The pause between their full backups doubles. */
+/** The back-off between full backups. A slow archive gets one gap after another, and each gap needs a full backup. */
 const SPACING = { firstMs: 1_000, mostMs: 5 * 60_000 };
-/** Failed attempts pause for up to 30 s. Large ones pause longer, so that they take 2 MB a second from a member. */
+/**
+ * The back-off after a failed full backup. It is longer for a large one, so that retries take about 2 MB a second from
+ * a member.
+ */
 const RETRY = { firstMs: 1_000, mostMs: 30_000 };
 const RETRY_BYTES_PER_MS = 2_000;
 
@@ -37,8 +43,9 @@ export interface ArchiveOptions {
 }
 
 /**
- * Why the timeline needs a full backup now, or null. The leaders' times count, so two archivers agree. But a log
- * without room gets no older, and only a later backup lets it expire. Then `stuckAtMs` is the archiver's time.
+ * Why the timeline needs a full backup now, or null. A backup's age is measured by the timestamps in the archived log,
+ * so that two archivers agree. But the log in a full archive stops growing, and only a newer backup lets it expire. In
+ * that case the caller passes the archiver's time as `stuckAtMs`.
  */
 export function backupReason(
   { backup, rules }: Pick<TimelineWriter, "backup" | "rules">,
@@ -71,7 +78,7 @@ export class FullBackups {
     this.#signal = signal;
   }
 
-  /** Returns whether it has taken one. */
+  /** Takes a full backup if `backupReason` gives a reason and the back-off has passed. Returns whether it did. */
   async takeIfDue(writer: TimelineWriter, timeline: Timeline | undefined, isStuck: boolean): Promise<boolean> {
     const { retentionMs, say, clock } = this.#options;
     const reason = backupReason(writer, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
@@ -86,7 +93,8 @@ export class FullBackups {
 
   async take(writer: TimelineWriter): Promise<void> {
     const { store, say, members, name, clock } = this.#options;
-    // With a new entry, slots order the backups of an idle cluster too. One that cannot write still needs its backup.
+    // `askTime` adds an entry to the log, so that two backups of an idle cluster have different slots. A failure is
+    // ignored, because a cluster that cannot write still needs its backup.
     await members.report(writer.cluster, { name, askTime: true }).catch(() => {});
     const about = { timelineNumber: writer.timelineNumber, afterSlot: writer.archivedSlot, bytes: 0 };
     const scratch = await makeScratch(this.#options.scratch);

@@ -19,12 +19,18 @@ export async function removeLeftovers(parent = tmpdir()): Promise<void> {
       await removeScratch(join(parent, name));
 }
 
-/** The directory may belong to another user, or a killed job may still write to it. The next start tries again. */
+/**
+ * Deletes a scratch directory. Errors are ignored, because it may belong to another user, or a killed job may still
+ * write to it. The next start tries again.
+ */
 export function removeScratch(directory: string): Promise<void> {
   return rm(directory, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
 }
 
-/** In a container, each start gets the same process id. */
+/**
+ * Whether the owner of a scratch directory has exited. Our own pid counts as exited, because each start in a container
+ * gets the same one.
+ */
 function hasEnded(pid: number): boolean {
   try {
     return pid === process.pid || !process.kill(pid, 0);

@@ -10,9 +10,11 @@ import { continues, type ArchiverClient } from "./archiver-client.ts";
 
 /** The archiver reads no further page while this much waits for the archive. */
 const FULL_BYTES = 16 * 1024 * 1024;
-/** Renewals and the passing of time change no key. They wait for the next write, or until they have this size. */
+/**
+ * Entries that change no key, such as lease renewals, are uploaded with the next write, or once they have this size.
+ */
 const QUIET_BYTES = 1024 * 1024;
-/** The objects around an entry. */
+/** The estimated memory of a waiting entry, besides its value. */
 const ENTRY_BYTES = 64;
 
 interface Opening {
@@ -24,8 +26,9 @@ interface Opening {
 }
 
 /**
- * Goes on in the timeline whose end the cluster has passed through. If no member has kept that log, it goes on after a
- * gap in the timeline that was last reported to the cluster. Otherwise it begins a timeline. `now` is any recent page.
+ * Finds the timeline to append to: the one whose last state the cluster has passed through. If no member has kept
+ * enough log to tell, the timeline that was last reported to the cluster continues after a gap. Otherwise a new
+ * timeline begins. `now` is any recent page of the log.
  */
 export async function openTimeline({ store, members, name, say }: Opening, now: LogPage): Promise<TimelineWriter> {
   const { cluster } = now;
@@ -44,7 +47,8 @@ export async function openTimeline({ store, members, name, say }: Opening, now: 
     const page = await members.read({ cluster, end });
     if (page.cluster !== cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
     if (continues(page, cluster)) {
-      // A full backup can be ahead of the log. To go on from it would leave out the revisions in between.
+      // A full backup can be ahead of the last log segment. Continue from the segment if possible, because the
+      // revisions between the two could otherwise not be restored.
       const logged = files.findLast(isSegment) ?? files.at(-2) ?? end;
       const earlier = logged.slot < end.slot && (await members.read({ cluster, end: logged }));
       const [from, next] = earlier && continues(earlier, cluster) ? [logged, earlier] : [end, page];
@@ -62,12 +66,11 @@ export async function openTimeline({ store, members, name, say }: Opening, now: 
     say(`The archive has a gap after revision ${gap.end.revision}, because no member has kept that log.`);
     return new TimelineWriter(reported, gap.page, gap.end.slot);
   }
-  if (highest > 0)
-    say(`The cluster went back in time, or has a copy. Its timeline goes on as ${cluster}.${highest + 1}.`);
+  if (highest > 0) say(`The cluster went back in time, or has a copy. Its new timeline is ${cluster}.${highest + 1}.`);
   return new TimelineWriter(highest + 1, now, 0);
 }
 
-/** The unbroken run of files that an archiver extends, and the entries that wait to be added. */
+/** Appends log segments to a timeline, without a gap, and buffers the entries that wait for their upload. */
 export class TimelineWriter {
   readonly cluster: string;
   readonly timelineNumber: number;
@@ -80,16 +83,19 @@ export class TimelineWriter {
   #page: Omit<LogPage, "entries">;
   #waiting: LogEntry[] = [];
   #waitingBytes = 0;
-  /** No write that is unread, or not stored, is older than this. */
+  /** Lower bounds for the time of the oldest write that is not yet read, and of the oldest that is not yet stored. */
   readonly #sinceMs = { read: 0, stored: 0 };
   /** Where the archive had ended when it last could be restored. */
   #earlierSlot: number;
   /** Whether a listing of the whole archive has shown that `backup` leads to the end. */
   #isConfirmed = false;
-  /** Whether the cluster's record of the archive no longer holds. After a mere gap, it does. */
+  /**
+   * Whether the cluster's watermark for this archive must be reset, for example because files were lost. A mere gap
+   * leaves it valid.
+   */
   #disowned: boolean;
 
-  /** `page` follows `from`. Without that, the writer begins at the end of the page. */
+  /** `page` is the log after the file `from`. Without `from`, the writer begins at the end of the page. */
   constructor(timelineNumber: number, page: LogPage, earlierSlot: number, from?: ArchiveFile, backup?: ArchiveFile) {
     this.cluster = page.cluster;
     this.timelineNumber = timelineNumber;
@@ -134,8 +140,8 @@ export class TimelineWriter {
   }
 
   /**
-   * Stores the waiting entries as one segment. They keep waiting if that fails. While there is room, they also wait for
-   * the first full backup, because a restore would miss it.
+   * Stores the waiting entries as one log segment. They keep waiting if that fails. Until the buffer is full, they also
+   * wait for the first full backup, because no restore can use a segment without one.
    */
   async flush(store: BackupStore): Promise<void> {
     if (this.#waiting.length === 0 || (this.backup === null && !this.isFull)) return;
@@ -147,7 +153,10 @@ export class TimelineWriter {
     this.#waitingBytes = 0;
   }
 
-  /** Adopts what a listing shows. The timeline must reach `slot`, and its newest full backup must lead to its end. */
+  /**
+   * Updates `backup` from a listing of the archive. It becomes null unless the timeline reaches `slot`, and has an
+   * unbroken log from its newest full backup to its end.
+   */
   compare(timeline: Timeline | undefined, slot: number): void {
     const backup = timeline?.files.findLast(isBackup);
     const isSound =
@@ -159,7 +168,7 @@ export class TimelineWriter {
     this.#isConfirmed = this.backup !== null;
   }
 
-  /** Segments count as archived only once a full backup leads to them. */
+  /** The progress to report to the cluster. Log segments count as archived only once a full backup leads to them. */
   get progress(): Pick<ArchiveReport, "neededAbove" | "archived"> {
     const { backup, stored, timelineNumber } = this;
     const neededAbove = stored.slot;

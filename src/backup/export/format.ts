@@ -32,7 +32,7 @@ export const PAIR_FIELDS = {
 const pairCheck = object<Pair>(PAIR_FIELDS, ["key", "value"]);
 const endCheck = object<End>({ exportedKeys: integer, revision: integer, cluster: text });
 
-/** Further fields go into the line as they are. */
+/** The line of one key in an export. Fields other than `key` and `value` are copied as they are. */
 export function pairLine({ key, value, ...more }: KeyLine): string {
   return `${printableJson({ key: toJson(key), value: value && toJson(value), ...more })}\n`;
 }
@@ -50,7 +50,7 @@ export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pai
   return readLines(parts, (line) => pairCheck(line, "line"));
 }
 
-/** The same for lines with other fields. Returns the last line. */
+/** Like `readExport`, but `check` parses the line of each key. Returns the export's last line. */
 export async function* readLines<T extends KeyLine>(
   parts: AsyncIterable<Uint8Array>,
   check: (line: object) => T,
@@ -86,7 +86,10 @@ function parseLine<T>(line: Buffer, number: number, check: (line: object) => T):
   }
 }
 
-/** `readline` has no limit on a line, and replaces bytes that are not UTF-8. */
+/**
+ * Splits a stream into lines. Node's `readline` would not limit their length, and would replace bytes that are not
+ * UTF-8.
+ */
 async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
   let rest = Buffer.alloc(0);
   for await (const part of parts) {

@@ -9,7 +9,9 @@ import { writing } from "../files/local-files.ts";
 import { countBytes, type Progress } from "../../base/text/progress.ts";
 import { type KeyLine, type Pair, readExport } from "./format.ts";
 
-/** Well within the limits of a transaction. A larger value gets a transaction of its own. */
+/**
+ * The size of a batch, well within the limits of a transaction. A value above `BATCH_BYTES` gets a batch of its own.
+ */
 const BATCH_KEYS = 100;
 
 const BATCH_BYTES = 512 * 1024;
@@ -20,7 +22,10 @@ export async function openExport(path: string, progress: Progress): Promise<File
   return found.isFile() ? open(path) : copyOf(createReadStream(path), progress);
 }
 
-/** A pipe can be read only once. Its copy has no name, so nothing stays behind if this process is killed. */
+/**
+ * Copies a pipe to a temporary file, because an import reads its input several times. The file is unlinked at once, so
+ * nothing stays behind if this process is killed.
+ */
 export function copyOf(pipe: AsyncIterable<Buffer>, progress: Progress): Promise<FileHandle> {
   const path = join(tmpdir(), `synod-import-${randomUUID()}`);
   return writing(`a temporary file to ${tmpdir()} (see TMPDIR)`, async () => {
@@ -40,7 +45,7 @@ export function pairsIn(file: FileHandle): AsyncIterable<Pair> {
   return readExport(file.createReadStream({ start: 0, autoClose: false, highWaterMark: BATCH_BYTES }));
 }
 
-/** Resolves with the number of keys. */
+/** Validates a whole export, and resolves with its number of keys. */
 export function checkExport(file: FileHandle, progress: Progress): Promise<number> {
   return progress("checking the export", async (report) => {
     let keys = 0;
@@ -49,7 +54,10 @@ export function checkExport(file: FileHandle, progress: Progress): Promise<numbe
   });
 }
 
-/** An edited export can have a key twice, which one transaction would refuse. */
+/**
+ * Groups keys into batches for one transaction each. A repeated key, as in an edited export, begins a new batch,
+ * because a transaction cannot write a key twice.
+ */
 export async function* inBatches<T extends KeyLine>(pairs: AsyncIterable<T>): AsyncGenerator<T[], void> {
   const batch = new Map<string, T>();
   let bytes = 0;

@@ -14,9 +14,9 @@ import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
 const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
-/** A page has up to 1,000 objects. */
+/** The most pages of one listing. A page has up to 1,000 objects. */
 const MAX_PAGES = 200;
-/** Each part that leaves shows that a slow upload still moves. */
+/** An upload is sent in parts of this size. Each resets the idle timeout, so a slow upload does not look stalled. */
 const PART_BYTES = 64 * 1024;
 const PRECONDITION_FAILED = 412;
 

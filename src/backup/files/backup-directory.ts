@@ -26,7 +26,9 @@ export class BackupDirectory implements BackupStore {
     return join(this.#directory, name);
   }
 
-  /** A file may be gone before its size is known. A merge has then added another one, so this looks again. */
+  /**
+   * Lists again if a file vanishes between `readdir` and `stat`, because a merge has then added a file in its place.
+   */
   list(directory = ""): Promise<Listing> {
     return reading(this.locate(directory), async () => {
       const listing = new Map<string, number>();

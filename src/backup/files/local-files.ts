@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { privateMode } from "../../engine/storage/disk/private-mode.ts";
 import { isNoSpace } from "../../engine/storage/errors.ts";
 
-/** One large sync at the end would stall the log of a member on the same disk. */
+/** Sync after this many bytes, because one large sync at the end would stall the WAL of a member on the same disk. */
 const SYNC_BYTES = 1024 * 1024;
 
 /** Writes a new file durably. Throws `SYNOD_ERR_NO_SPACE`, `SYNOD_ERR_DISK`, and any error from `parts`. */
@@ -39,7 +39,10 @@ export async function writing<T>(path: string, work: () => Promise<T>): Promise<
   }
 }
 
-/** A container may have no directory to choose. This adds a way without one to an error of `writing`. */
+/**
+ * Appends `advice` to an error of `writing` about a denied write. That error says to choose a writable directory, but a
+ * container may have none.
+ */
 export function orAdvise(advice: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof SynodError && error.details?.["denied"] === true)) throw error;

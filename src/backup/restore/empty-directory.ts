@@ -40,7 +40,8 @@ export async function requireEmptyDirectory(fileSystem: FileSystem, directory: s
 }
 
 /**
- * The same check ahead of a restore. It also throws `SYNOD_ERR_DIRECTORY_LOCKED` while a member waits in the directory.
+ * `requireEmptyDirectory` for a caller that does not hold the directory's lock. It also throws
+ * `SYNOD_ERR_DIRECTORY_LOCKED` while a member runs there.
  */
 export async function requireFreeDirectory(fileSystem: FileSystem, directory: string): Promise<void> {
   await requireEmptyDirectory(fileSystem, directory);
@@ -51,7 +52,7 @@ async function listFiles(fileSystem: FileSystem, directory: string): Promise<str
   const paths: string[] = [];
   for (const name of await fileSystem.list(directory)) {
     const path = join(directory, name);
-    // etcd keeps its data in a subdirectory of this name.
+    // Ignore this name only if it is a file. A subdirectory of the same name holds etcd's data.
     if (name === NO_ETCD_FILE && (await fileSystem.readFile(path).catch(() => null)) !== null) continue;
     if (name === WAL_DIRECTORY || name === SNAPSHOT_DIRECTORY)
       for (const file of await fileSystem.list(path)) paths.push(join(name, file));
@@ -66,14 +67,14 @@ async function hasData(fileSystem: FileSystem, directory: string, paths: readonl
   if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), CLUSTER_ID_MISMATCH_FILE, SNAPSHOT_DIRECTORY].some(has))
     return true;
   if (!has(WAL_DIRECTORY)) return false;
-  // The bootstrap record may be lost, so the other files must agree.
+  // The bootstrap record may merely be lost, so also look for data in the progress file and the WAL.
   const owner = await readIdentity(fileSystem, directory);
   if (owner === null || typeof (await readProgress(fileSystem, directory))?.cluster === "string") return true;
   const wal = { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: owner.identity.id };
   return (await readWal(wal, { snapshot: null, bootstrapped: false, watermark: 0 })).nextRecord > 1;
 }
 
-/** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process has the directory. */
+/** Runs `work` under the directory's lock. Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process holds it. */
 export async function locked<T>(fileSystem: FileSystem, directory: string, work: () => Promise<T>): Promise<T> {
   const unlock = await fileSystem.lock(join(directory, LOCK_FILE));
   return work().finally(unlock);

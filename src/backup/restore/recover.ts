@@ -28,7 +28,7 @@ export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence
   /** The last slot in the directory, and the slot of the recovered state. */
   readonly slot: Slot;
   readonly revision: number;
-  /** Null for a user's machine. */
+  /** The number of keys. Null for a user's own state machine. */
   readonly keys: number | null;
   /** Whether the cluster had an archiver. Its archive may hold writes that this directory lacks. */
   readonly archived: boolean;
@@ -40,7 +40,7 @@ export interface RecoveryPlan extends Pick<DirectoryContents, "missing" | "fence
 }
 
 export interface RecoverOptions extends NewClusterOptions {
-  /** Default: the store. */
+  /** The state machine. Default: the key-value store. */
   readonly machine?: ReplicatedState["machine"];
   /** The data directory of a stopped member. */
   readonly directory: string;
@@ -48,7 +48,10 @@ export interface RecoverOptions extends NewClusterOptions {
   readonly address?: string;
   /** All members of the new cluster, with this one. It replaces `address`. */
   readonly peers?: readonly Peer[] | undefined;
-  /** Called before anything is changed. Returns the archive if the person has compared it with the directory. */
+  /**
+   * Asks the user before anything is changed; false cancels. An archive as the result means yes, and that the user has
+   * compared that archive with the directory.
+   */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean | SeenArchive>;
 }
 
@@ -124,7 +127,10 @@ async function prepare(options: RecoverOptions, old: DirectoryContents): Promise
   return { cluster, memberId, kept };
 }
 
-/** A person compares a directory with one timeline of an archive, and so chooses against no other. */
+/**
+ * Keeps only the timeline that the user has compared with the data directory, so that the recovered cluster does not
+ * succeed timelines that the user never saw.
+ */
 export function comparedIn({ ends }: SeenArchive): SeenArchive {
   return { ends: ends.slice(0, 1), byClusterId: false };
 }

@@ -5,10 +5,7 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import { fetchWithoutCredentials, fetchWith } from "../../security/credentials/authenticated-fetch.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
-/**
- * If the other members have a leader, the cluster is not lost, and recovering would leave clients writing to two
- * clusters.
- */
+/** Refuses a recovery while the other members have a leader, because clients would then write to two clusters. */
 export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number): Promise<void> {
   // An address does not say whether it names a port or a socket file.
   const signs = plan.others.flatMap((other) => [
@@ -44,7 +41,7 @@ async function signOfService(
   if (response === null) return null;
   if (response.body.includes('"ready":true'))
     return `${name} at ${address} is ready, so its cluster still has a quorum.`;
-  // A peer port with TLS shows neither.
+  // A peer port that requires TLS shows neither status nor readiness, so assume that the member has a quorum.
   return response.body.includes("SYNOD_ERR_TLS_REQUIRED")
     ? `${name} at ${address} still runs, and may have a quorum. To recover, stop it first.`
     : null;

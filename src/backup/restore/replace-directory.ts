@@ -35,7 +35,8 @@ export async function replaceDirectory(
   const isNew = async (directory: string): Promise<boolean> =>
     (await loadBootstrap(fileSystem, directory).catch(() => null))?.cluster === cluster;
   await fileSystem.makeDirectory(data);
-  // Kubernetes may run two pods of one job, and the lock in the data directory moves with that directory.
+  // Lock the whole volume: Kubernetes may run two pods of one job, and the data directory's own lock moves when the
+  // directory is renamed.
   await locked(fileSystem, volume, async () => {
     if (await isNew(data)) return;
     if (!existsSync(old))
@@ -47,7 +48,7 @@ export async function replaceDirectory(
           await fileSystem.rename(partial, next);
         }
         if (step === "build") return;
-        // An empty directory must not push a full one out of those that are kept.
+        // Only a few old directories are kept, so an empty one is deleted rather than displace one with data.
         const isEmpty = await requireEmptyDirectory(fileSystem, data).then(
           () => true,
           () => false,

@@ -16,7 +16,9 @@ import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/dir
 import { formatPeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 
 export interface RestoreOptions extends NewClusterOptions, Pick<SoleMember, "name" | "address"> {
-  /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
+  /**
+   * The state to restore. Without `facts`, it is empty (`isNew`), or imported from etcd with its revisions and leases.
+   */
   readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
   /** The data directory. It must not have any data. */
   readonly directory: string;
@@ -38,7 +40,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<NewIds | n
   await fileSystem.makeDirectory(directory);
   const made = await locked(fileSystem, directory, async () => {
     await requireEmptyDirectory(fileSystem, directory);
-    // A member that has waited gives up its id, which the record of an empty cluster may name.
+    // A member that has waited in this directory gives up its id, because the bootstrap record of an empty cluster may
+    // name that id.
     if ((await fileSystem.list(directory)).includes(IDENTITY_FILE)) await commitReset(fileSystem, directory);
     await finishSwap(fileSystem, directory);
     const note = noteOf(options);
@@ -50,7 +53,10 @@ export async function restoreBackup(options: RestoreOptions): Promise<NewIds | n
   return made;
 }
 
-/** Equal commands on different machines make equal notes. */
+/**
+ * The note by which members check that they expect the same restore. It is equal on all machines that were given the
+ * same backup and peers.
+ */
 function noteOf({
   backup: { digest, state },
   name,

@@ -35,7 +35,8 @@ export interface RestoreOptions extends NewMember {
 export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
   const { data, point, allowEmpty, keepRules } = options;
   requireDurableDirectories();
-  // A restore that will be refused must neither replay for minutes, nor change the rules of a running member.
+  // Check the directory first, so that a refused restore neither replays for minutes, nor changes the access rules of a
+  // running member.
   if (existsSync(data)) await writing(data, () => requireFreeDirectory(new NodeFileSystem(), resolve(data)));
   if (allowEmpty === true && !hasOptions(pointOf(point)) && (await isEmptyArchive(location))) {
     await writeDataDir(options, { state: STORE.create(), isNew: true }, narrator.progress);

@@ -16,7 +16,7 @@ import { newBootstrapRecord, type Inheritance } from "../../engine/cluster/boots
 import { type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { locked } from "./empty-directory.ts";
 
-/** Every maker of a new cluster's directory needs these options. */
+/** The options that a restore, an import and a recovery share. */
 export interface NewClusterOptions {
   readonly fileSystem: FileSystem;
   /** Milliseconds since 1970. Default: now. */
@@ -39,9 +39,9 @@ export interface SoleMember extends NewClusterOptions {
   readonly address: string;
   /** The state of an earlier cluster, which this function changes. */
   readonly state: ReplicatedState;
-  /** An import continues with the revisions and leases of `state`. */
+  /** How the cluster begins. Only an import continues with the revisions and leases of `state`. */
   readonly from: Inheritance;
-  /** If it lists other members, this one adds them when it runs. */
+  /** The restore note. If it lists other members, this member adds them once it runs. */
   readonly note: RestoreNote;
   /** The slot at which the new log begins, and the ballot of the last barrier before it. */
   readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
@@ -111,7 +111,10 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
   }
 }
 
-/** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process writes the directory. */
+/**
+ * Deletes the files of an interrupted attempt. Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process writes the
+ * directory.
+ */
 async function removeRemains(fileSystem: FileSystem, directory: string): Promise<void> {
   await fileSystem.makeDirectory(directory);
   await locked(fileSystem, directory, async () => {

@@ -31,8 +31,8 @@ export async function refuseStaleRestore(archive: string, point: Point): Promise
 }
 
 /**
- * Whether the id of `source` in a manifest can be a person's present choice, for example against a drill. It cannot if
- * a person has replaced that cluster, or if an earlier restore has used its id.
+ * Whether `spec.restoreFrom.cluster` can be a deliberate choice of `source`, for example over a drill. The field is a
+ * leftover if the user has since replaced that cluster, or if an earlier restore has used its id.
  */
 function mayOverrule(catalog: Catalog, source: Timeline): boolean {
   const ancestors = source.facts?.origin.ancestors.map(({ cluster }) => cluster) ?? [];

@@ -17,11 +17,11 @@ export interface Scope {
   readonly range: KeyRange;
   /** Leave all keys alone that exist now. */
   readonly onlyDeleted: boolean;
-  /** The past lists only some keys, and says nothing about the others. */
+  /** Whether the file of past keys lists only some keys, as for `--undo`. The other keys are then left alone. */
   readonly onlyListed: boolean;
 }
 
-/** Walks both lists at once. Returns their sources. */
+/** Joins the sorted lists of present and past keys. Returns the source of each list. */
 export async function* sideBySide(nowKeys: Keys, pastKeys: Keys): AsyncGenerator<Sides, Preview["sources"]> {
   let [now, past] = [await nowKeys.next(), await pastKeys.next()];
   while (now.done !== true || past.done !== true) {
@@ -57,7 +57,8 @@ function kindOf({ key, now, past }: Sides, scope: Scope): Kind | null {
   const [is, was] = [now?.value, past?.value];
   const isSame = is === undefined || was === undefined ? is === was : Buffer.compare(is, was) === 0;
   if (isSame && now?.leased === past?.leased) return null;
-  // Without its lease, a lock would never end. The record of a scheduled job has none, but an older one repeats a tick.
+  // Skip leased keys and synod's own. A lock that came back without its lease would never end, and an older record of a
+  // scheduled job would repeat a tick.
   if (now?.leased === true || past?.leased === true || isOwnKey(key)) return "leased";
   if (is === undefined) return "create";
   if (scope.onlyDeleted) return "newer";

@@ -1,5 +1,5 @@
-// A revert keeps keys in files, so it needs little memory and no history while it writes. The files are exports whose
-// lines say more about a key.
+// A revert keeps keys in files, so it needs little memory and no history while it writes. The files have the format of
+// an export, with the additional fields of `KeyState`.
 import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { rename, rm } from "node:fs/promises";
@@ -45,7 +45,7 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
       part = "";
     }
   } finally {
-    // The source may have a job to delete.
+    // Let the generator clean up, because it may have started a Kubernetes job.
     await keys.return({ revision: 0 });
   }
 }
@@ -69,7 +69,9 @@ export async function* readKeys(path: string): Keys {
   }
 }
 
-/** The file is either complete and durable, or missing. Only its owner can read it. */
+/**
+ * Writes keys to a file that only its owner can read. Afterwards the file is either complete and durable, or missing.
+ */
 export function saveKeys(path: string, keys: Keys): Promise<void> {
   const partial = `${path}.${randomUUID()}.tmp`;
   return writeParts(partial, encodeKeys(keys))

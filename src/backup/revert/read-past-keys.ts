@@ -13,7 +13,10 @@ import { type Keys, saveKeys, stateOf } from "./key-file.ts";
 
 const PAGE_KEYS = 1_000;
 
-/** With revision 0, each page shows its own moment, so no compaction can end the read. */
+/**
+ * Reads a range from the running cluster. With revision 0, each page is read at the newest revision, so that no
+ * compaction can make the read fail.
+ */
 export async function* keysInCluster(client: RawClient, range: KeyRange, revision: number, report: Report): Keys {
   let keys = 0;
   let first = revision;
@@ -49,8 +52,9 @@ interface Sources {
 }
 
 /**
- * Copies the old keys to a file: from the history if it has them, and else from an archive. An earlier copy serves only
- * if the source has lost the point, because volumes that go back in time give a revision a new meaning.
+ * Copies the past keys to a file, from the cluster's history or from an archive. The copy of an earlier run is reused
+ * only if the source has lost the point, because the same revision can mean another state after volumes went back in
+ * time.
  */
 export async function savePast(path: string, sources: Sources, asked: PointFlags, narrator: Narrator): Promise<void> {
   const { client, cluster, range, archive, inJob } = sources;

@@ -5,7 +5,10 @@ import { LiveChanges } from "../../client/watches/live-changes.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 import { type Change, NO_LEASE } from "../../store/records.ts";
 
-/** A watch retries forever. Members report its progress at least once a second. */
+/**
+ * Give up if the watch is silent for this long, because it would retry forever. Members report its progress at least
+ * once a second.
+ */
 const SILENCE_MS = 30_000;
 
 /** The effect of one revision on the keys that a revert can put back. */
@@ -23,7 +26,10 @@ export interface RecentChanges {
   readonly shown: readonly RevisionSummary[];
 }
 
-/** Finds the last `limit` revisions of a range, and the `limit` that destroyed most. So no busy writer hides a delete. */
+/**
+ * Finds the last `limit` revisions that changed a range, and the `limit` that deleted or overwrote most keys, so that a
+ * busy writer cannot hide a large delete.
+ */
 export async function recentChanges(
   client: RawClient,
   range: KeyRange,

@@ -6,13 +6,19 @@ import { fileSystem, moveFile } from "./key-file.ts";
 
 /** The files of one revert. The same command finds them again after an interruption. */
 export class RevertDirectory implements AsyncDisposable {
-  /** It stays until the revert is complete, because the revert's own writes can push its source out of the history. */
+  /**
+   * The file with the past keys. It stays until the revert is complete, because the revert's own writes can cause their
+   * revision to be compacted.
+   */
   readonly past: string;
   /** The keys that the revert would replace. */
   readonly preview: string;
   readonly #path: string;
 
-  /** `request` holds everything that decides which keys the past has. */
+  /**
+   * Opens the directory that is named after the hash of `request`, which must hold everything that selects the past
+   * keys.
+   */
   static async open(parent: string, request: readonly unknown[]): Promise<RevertDirectory> {
     const directory = new RevertDirectory(
       join(parent, createHash("sha256").update(JSON.stringify(request)).digest("hex").slice(0, 12)),
@@ -35,7 +41,10 @@ export class RevertDirectory implements AsyncDisposable {
     return (await this.#files(/^replaced-\d+\.jsonl$/)).sort((a, b) => b.localeCompare(a, "en", { numeric: true }));
   }
 
-  /** Keeps the preview for good. Two runs with the same `revision` have no write between them. */
+  /**
+   * Keeps the preview as the file for `--undo`. It may overwrite that of a run with the same `revision`, because no
+   * write lies between the two.
+   */
   async keepPreview(revision: number): Promise<string> {
     const path = join(this.#path, `replaced-${revision}.jsonl`);
     await moveFile(this.preview, path);

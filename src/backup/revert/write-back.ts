@@ -6,7 +6,10 @@ import { inBatches } from "../export/import-batches.ts";
 import { sideBySide } from "./difference.ts";
 import { type KeyState, readKeys } from "./key-file.ts";
 
-/** In this order, a quota that has room for the result has room for every step. A full cluster still takes deletes. */
+/**
+ * Writes that free space come first, so if the result fits into the quota, every step does. A full cluster still
+ * accepts deletes.
+ */
 const PASSES = ["delete", "shrink", "grow"] as const;
 
 export interface RevertFiles {

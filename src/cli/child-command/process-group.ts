@@ -6,7 +6,7 @@ import { exitCodeOf, onStopSignal, onUserSignal } from "./signals.ts";
 import { statOf } from "./process-stat.ts";
 import { findProcesses, isInForeground, runIdVariable, type Terminal } from "./terminal.ts";
 
-/** A poll of local processes. It only delays the news that they have ended. */
+/** How often `end` checks whether the processes have exited. */
 const POLL_MS = 50;
 
 /** Exit codes of a command that could not be started, as in shells, `env` and `timeout`. */

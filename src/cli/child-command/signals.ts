@@ -16,7 +16,7 @@ export function onStopSignal(listener: (signal: StopSignal) => void): () => void
   return onSignals(STOP_SIGNALS, listener);
 }
 
-/** The same for SIGUSR1 and SIGUSR2. */
+/** Like `onStopSignal`, for SIGUSR1 and SIGUSR2. */
 export function onUserSignal(listener: (signal: NodeJS.Signals) => void): () => void {
   return onSignals(USER_SIGNALS, listener);
 }

@@ -45,7 +45,10 @@ find_processes() {
 }
 export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
 
-/** Null if synod has no terminal, or lacks the tools to find processes. A command must never outlive its lock. */
+/**
+ * The terminal to share with a command. Null if there is none. Also null without the tools to find the command's
+ * processes, because the command could then outlive its lock.
+ */
 export function findTerminal(): Terminal | null {
   try {
     closeSync(openSync("/dev/tty", constants.O_RDONLY | constants.O_NONBLOCK));
@@ -56,7 +59,7 @@ export function findTerminal(): Terminal | null {
   return findProcesses(terminal, process.pid, [])?.includes(process.pid) === true ? terminal : null;
 }
 
-/** The variable keeps the run id of an outer synod, whose lock covers this command too. */
+/** The command's SYNOD_RUN_ID. It keeps the run id of an outer synod, whose lock covers this command too. */
 export function runIdVariable({ runId }: Terminal): Record<string, string> {
   return { SYNOD_RUN_ID: `${process.env["SYNOD_RUN_ID"] ?? ""} ${runId}`.trim() };
 }

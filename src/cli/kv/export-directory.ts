@@ -12,7 +12,10 @@ import { count } from "../../base/text/printable.ts";
 const whole = (state: unknown): unknown => state;
 const UNCUT = { depth: null, maxArrayLength: null, maxStringLength: null };
 
-/** Includes the writes that the member has only accepted, because they may have been acknowledged. */
+/**
+ * Exports the state in a data directory. That includes the writes that the member has only accepted, because they may
+ * have been acknowledged.
+ */
 export async function exportDirectory(flags: { data: string; machine?: string; leased?: true }): Promise<void> {
   const { state, corruption, missing } =
     flags.machine === undefined

@@ -6,7 +6,7 @@ import { withProgress } from "../progress.ts";
 import { endLine, pairLine } from "../../backup/export/format.ts";
 import { count } from "../../base/text/printable.ts";
 
-/** Leaves out keys with a lease. Without their leases, locks and registrations would stay forever. */
+/** `synod kv export`. It leaves out keys with a lease, because imported locks and registrations would never expire. */
 export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {
   await using client = connect(flags.endpoint);
   const all = await client.range(prefix, { only: "count", revision: flags.revision ?? 0, ownKeys: true });

@@ -20,7 +20,10 @@ export function revertLine(command: Command, prefix: string, ...options: readonl
   return `synod kv revert ${words.map(shellWord).join(" ")}`;
 }
 
-/** The revert that undoes this command. Without a terminal, as under `kubectl exec`, it could not ask its question. */
+/**
+ * The `synod kv revert` that undoes this command. Without a terminal, as under `kubectl exec`, it gets --yes, because
+ * it could not ask for confirmation.
+ */
 export function undoLine(command: Command, prefix: string, ...options: readonly string[]): string {
   return revertLine(command, prefix, ...options, ...(hasTerminal() ? [] : ["--yes"]));
 }

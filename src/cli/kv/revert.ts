@@ -95,7 +95,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
 }
 
 function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFlags, command: Command): void {
-  // An unset variable makes an empty prefix.
+  // An unset shell variable gives an empty prefix, which must not revert all keys by accident.
   if ((prefix === "") !== (allKeys === true))
     command.error('error: to revert every key, give both the empty prefix "" and --all-keys');
   if ((revision ?? time ?? undo) === undefined)
@@ -141,11 +141,11 @@ async function compare(
 interface Writing {
   readonly total: number;
   readonly guards: readonly LockGuard[];
-  /** The preview means nothing in another cluster. */
+  /** Aborts if the client moves to another cluster, for which the preview would be wrong. */
   readonly clusterLeft: AbortSignal;
 }
 
-/** Says how far it got, and resolves with whether it wrote all keys. */
+/** Writes the past values back, and reports how far it got. Resolves with whether it wrote all keys. */
 async function write(client: RawClient, files: RevertFiles, { total, guards, clusterLeft }: Writing): Promise<boolean> {
   let written = 0;
   const state = (isExact: boolean): string =>

@@ -55,7 +55,8 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   const { revision, deleted } = results[0] as Required<Written>;
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
   if (deleted === 0 || flags.json === true) return;
-  // The revision means something else in any other cluster. If the id is unknown, the delete has still succeeded.
+  // Add --if-cluster, because the revision means another state in any other cluster. Failing to get the id is no error,
+  // because the delete has succeeded.
   const point = ["--revision", String(revision - 1), "--if-cluster", await clusterOf(raw).catch(() => "ID")];
   process.stderr.write(`To undo this: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`);
 }

@@ -173,7 +173,7 @@ describe("several clusters in one archive", () => {
     await expect(a.read()).rejects.toMatchObject(refusal("several timelines"));
   });
 
-  it("takes the timeline of another archive for no timeline of this one", async () => {
+  it("does not mistake a timeline of another archive for one of its own", async () => {
     const b = await (await archived("Bsss")).successor("b", 2);
     const copy = await archived("Bs");
     await Object.assign(new ArchivedCluster(copy.store, "b"), { state: b.state, origin: b.origin }).backup();

@@ -187,7 +187,10 @@ export class Oracle {
       );
   }
 
-  /** Exemption: an origin names no timeline of its ancestor. So a copy that passed the only timeline unseen succeeds it. */
+  /**
+   * Exemption: an origin has no timeline number for its ancestor. So a copy that passed the only timeline unseen
+   * succeeds it.
+   */
   #seenAtBeginning({ cluster, parent }: Moment): Moment[] {
     const timelines = this.ends.filter((end) => end.cluster === parent?.cluster);
     const passed = timelines.filter(({ revision }) => timelines.length === 1 && revision <= (parent?.revision ?? 0));
