@@ -24,6 +24,18 @@ jobs:
         with: { node-version: 26 }
       - run: npm install && npm test
 
+  # Members do not run on Windows. The install must end, and what cannot work there must say so.
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 26 }
+      - run: npm install
+      - run: npx --no-install vitest run test/cli/windows.test.ts
+
   # The suites of .ci/run, with kind as their Kubernetes.
   suites:
     runs-on: ubuntu-24.04

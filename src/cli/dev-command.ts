@@ -6,7 +6,6 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { MAX_MEMBERS } from "../base/limits.ts";
 import type { Leader, LocalNode } from "../local/local-node.ts";
 import { logLevelOption } from "./shared-options.ts";
-import { requireDurableDirectories } from "../base/system/platform.ts";
 import { ACTIONS_BY_STATE, callManager, NODE_ACTIONS, type NodeAction } from "../local/dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
@@ -101,7 +100,6 @@ function withData(command: Command): Command {
 }
 
 async function up(flags: UpFlags): Promise<void> {
-  requireDurableDirectories();
   // Credentials for another cluster would keep this process from reaching its own nodes.
   delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();

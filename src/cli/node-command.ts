@@ -5,7 +5,6 @@ import { DEFAULT_PROGRESS_MS } from "../etcd/defaults.ts";
 import { readPlace } from "../server/process/listen-and-peers.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./shared-options.ts";
-import { requireDurableDirectories } from "../base/system/platform.ts";
 import {
   parseAddress,
   parseCount,
@@ -156,7 +155,6 @@ function checkUsage(command: Command): void {
 }
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {
-  requireDurableDirectories();
   const { startNode } = await import("../etcd/process/start-node.ts");
   const timings = {
     ...(heartbeatMs === undefined ? {} : { heartbeatMs }),

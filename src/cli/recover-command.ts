@@ -7,7 +7,6 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { inSocketDirectory } from "../etcd/process/socket-directory.ts";
 import { archiveRisks, risksOf } from "../backup/restore/recovery-risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
-import { requireDurableDirectories } from "../base/system/platform.ts";
 import { loadMachine } from "./load-machine.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { confirm, yesOption } from "./question.ts";
@@ -51,7 +50,6 @@ export function recoverCommand(): Command {
 }
 
 async function recover({ data, address, peers, machine, archive, ...flags }: RecoverFlags): Promise<void> {
-  requireDurableDirectories();
   const recovered = await withProgress("recovering", async (report) =>
     recoverDirectory({
       fileSystem: new NodeFileSystem(),

@@ -6,6 +6,7 @@ import { useCredentials } from "./credentials.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { acceptKubernetes, withCluster } from "./kubernetes-option.ts";
 import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
+import { requireCommandPlatform } from "./windows.ts";
 
 const EXAMPLES = `
 Examples:
@@ -28,6 +29,7 @@ export function rootCommand(groups: CommandGroups, finished?: AbortSignal): Comm
     for (const command of commands) program.addCommand(command.helpGroup(title));
   }
   program.commandsGroup("Help:");
+  program.hook("preAction", (_program, command) => requireCommandPlatform(command));
   program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));
   program.hook("preAction", (_program, command) => {
     if (command.getOptionValue("data") !== undefined) refuseEtcdData(command.opts<Successor>());

@@ -3,7 +3,7 @@
 // This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build, runnerImport } from "vite";
+import { build, normalizePath, runnerImport } from "vite";
 import { writePage } from "../../tools/bundle/licenses.mjs";
 import { slides } from "./talk/slides.mjs";
 
@@ -52,7 +52,7 @@ async function compileRunners(missions) {
   for (const [, name] of missions.matchAll(/^# Without it: (.*)$/gm)) {
     const plant = bugs.PLANTS.find((known) => known.name === name);
     const transform = (source, id) => {
-      const here = plant.patches.filter(({ file }) => id === join(ROOT, "src", file));
+      const here = plant.patches.filter(({ file }) => id === normalizePath(join(ROOT, "src", file)));
       return here.length === 0 ? null : patches.patched(source, here);
     };
     const plugins = [{ name: "plant", enforce: "pre", transform }];
@@ -63,6 +63,7 @@ async function compileRunners(missions) {
 
 /** See `RunnerCode` in `load-runner.ts` for the format. */
 function difference(base, other) {
+  if (base === other) throw new Error("The planted bug of a mission has changed no code.");
   let from = 0;
   while (base[from] === other[from]) from++;
   let rest = 0;

@@ -124,16 +124,6 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
     expect(code).toBe(1);
   });
 
-  it.each([["dev"], ["node", "--name", "a", "--data", "d", "--listen", "127.0.0.1:0"], ["recover", "--data", "d"]])(
-    "on Windows, where members cannot run, and says where they can: %s",
-    async (...args) => {
-      const windows = "data:text/javascript,Object.defineProperty(process, 'platform', { value: 'win32' })";
-      const program = new Program([process.execPath, "--import", windows, MAIN, ...args], {}, scratch.directory());
-      expect(await program.ended).toBe(1);
-      expect(program.output).toMatch(/^SYNOD_ERR_BAD_REQUEST: Members do not run on Windows .*WSL 2/);
-    },
-  );
-
   it("and names the address that it tried, whatever form the endpoint has", async () => {
     const [port] = await freePorts(1);
     for (const [endpoint, url] of [

@@ -3,9 +3,8 @@ import { createReadStream, existsSync } from "node:fs";
 import { readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { BackupStore, Listing } from "./backup-store.ts";
-import { reading, writeParts, writing } from "./local-files.ts";
+import { reading, writeParts, writing, clientFiles } from "./local-files.ts";
 
 /** Matches a backup that is not complete or not checked yet. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
@@ -62,7 +61,7 @@ export class BackupDirectory implements BackupStore {
    */
   stage(): Promise<string> {
     return writing(this.#directory, async () => {
-      await new NodeFileSystem().makeDirectory(this.#directory);
+      await clientFiles.makeDirectory(this.#directory);
       for (const name of await readdir(this.#directory)) {
         if (!STAGED.test(name)) continue;
         // Another backup may finish and rename its file meanwhile.
@@ -96,9 +95,9 @@ export class BackupDirectory implements BackupStore {
 
   #publish(staged: string, path: string): Promise<void> {
     return writing(path, async () => {
-      if (!existsSync(dirname(path))) await new NodeFileSystem().makeDirectory(dirname(path));
+      if (!existsSync(dirname(path))) await clientFiles.makeDirectory(dirname(path));
       await rename(staged, path);
-      await new NodeFileSystem().syncDirectory(dirname(path));
+      await clientFiles.syncDirectory(dirname(path));
     });
   }
 

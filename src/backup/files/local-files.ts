@@ -2,6 +2,7 @@ import { open } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { privateMode } from "../../engine/storage/disk/private-mode.ts";
 import { isNoSpace } from "../../engine/storage/errors.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 
 /** Sync after this many bytes, because one large sync at the end would stall the WAL of a member on the same disk. */
 const SYNC_BYTES = 1024 * 1024;
@@ -64,3 +65,12 @@ export async function reading<T>(path: string, work: () => Promise<T>): Promise<
 function isSystemError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && !(error instanceof SynodError) && "code" in error;
 }
+
+/** For commands that also run on Windows, where Node.js cannot sync a directory. */
+class ClientFileSystem extends NodeFileSystem {
+  override async syncDirectory(path: string): Promise<void> {
+    if (process.platform !== "win32") await super.syncDirectory(path);
+  }
+}
+
+export const clientFiles = new ClientFileSystem();

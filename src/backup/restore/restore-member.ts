@@ -8,7 +8,6 @@ import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";
 import { hasOptions } from "../archive/choose-point.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
-import { requireDurableDirectories } from "../../base/system/platform.ts";
 import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { ACCESS_FILE } from "../../security/access/access-file.ts";
 import { STORE } from "../../store/store-state.ts";
@@ -34,7 +33,6 @@ export interface RestoreOptions extends NewMember {
 /** Writes a member's data directory from the backup at `location`. Null if an empty archive gave an empty cluster. */
 export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
   const { data, point, allowEmpty, keepRules } = options;
-  requireDurableDirectories();
   // Check the directory first, so that a refused restore neither replays for minutes, nor changes the access rules of a
   // running member.
   if (existsSync(data)) await writing(data, () => requireFreeDirectory(new NodeFileSystem(), resolve(data)));

@@ -5,9 +5,8 @@ import { createReadStream } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { badRequest, boolean, integer, object } from "../../base/input/checks.ts";
-import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { type End, endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
-import { writeParts, writing } from "../files/local-files.ts";
+import { writeParts, writing, clientFiles } from "../files/local-files.ts";
 import { compareKeys } from "../../store/key-range.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
 
@@ -82,15 +81,7 @@ export function saveKeys(path: string, keys: Keys): Promise<void> {
 export function moveFile(from: string, to: string): Promise<void> {
   return writing(to, async () => {
     await rename(from, to);
-    await fileSystem.syncDirectory(dirname(to));
+    await clientFiles.syncDirectory(dirname(to));
   });
 }
 
-/** Windows cannot sync a directory. */
-class ClientFileSystem extends NodeFileSystem {
-  override async syncDirectory(path: string): Promise<void> {
-    if (process.platform !== "win32") await super.syncDirectory(path);
-  }
-}
-
-export const fileSystem = new ClientFileSystem();

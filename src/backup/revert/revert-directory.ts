@@ -1,8 +1,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import { readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import { writing } from "../files/local-files.ts";
-import { fileSystem, moveFile } from "./key-file.ts";
+import { writing, clientFiles } from "../files/local-files.ts";
+import { moveFile } from "./key-file.ts";
 
 /** The files of one revert. The same command finds them again after an interruption. */
 export class RevertDirectory implements AsyncDisposable {
@@ -24,7 +24,7 @@ export class RevertDirectory implements AsyncDisposable {
       join(parent, createHash("sha256").update(JSON.stringify(request)).digest("hex").slice(0, 12)),
     );
     await writing(`to ${parent} (see --directory)`, async () => {
-      await fileSystem.makeDirectory(directory.#path);
+      await clientFiles.makeDirectory(directory.#path);
       for (const path of await directory.#files(/\.tmp$/)) await rm(path, { force: true });
     });
     return directory;

@@ -3,18 +3,13 @@ import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
 import { PACKAGE_ROOT } from "./package-root.ts";
 
-/**
- * Throws `SYNOD_ERR_BAD_REQUEST` on Windows, where Node.js cannot sync a directory. Without that, a power failure could
- * undo writes that the member has acknowledged. Client commands do work on Windows.
- */
-export function requireDurableDirectories(): void {
+/** Without a sync of the data directory, a power failure could undo writes that the member has acknowledged. */
+export const NO_MEMBERS = "Members do not run on Windows itself, because Node.js cannot sync a directory there.";
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` on Windows, with `reason` and what to do instead. */
+export function refuseWindows(reason: string): void {
   if (process.platform !== "win32") return;
-  throw new SynodError(
-    "SYNOD_ERR_BAD_REQUEST",
-    "Members do not run on Windows itself, because it cannot sync directories. " +
-      "Run this command in WSL 2 (`wsl --install`) or in a Linux container. " +
-      "All other commands work here, with --endpoint.",
-  );
+  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${reason} Run this in WSL 2 (\`wsl --install\`) or in a Linux container.`);
 }
 
 /** `range` names the oldest release of each major version. A later major version may start too. */
@@ -34,5 +29,5 @@ export function requireMemberPlatform(caller: string): void {
       "SYNOD_ERR_BAD_REQUEST",
       `${caller} needs Node.js ${range}, and this is ${other ?? process.version}. Only the client runs here.`,
     );
-  requireDurableDirectories();
+  refuseWindows(NO_MEMBERS);
 }

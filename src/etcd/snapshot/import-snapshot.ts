@@ -4,7 +4,6 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { type EtcdSnapshot, readSnapshotFile } from "./read-snapshot.ts";
 import { requireFreeDirectory } from "../../backup/restore/empty-directory.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { requireDurableDirectories } from "../../base/system/platform.ts";
 import { writeParts, writing } from "../../backup/files/local-files.ts";
 import { count } from "../../base/text/printable.ts";
 import { byteCounter, type Narrator } from "../../base/text/progress.ts";
@@ -23,7 +22,6 @@ export interface ImportFlags extends NewMember {
  */
 export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<{ hasLogins: boolean }> {
   const { progress, say } = narrator;
-  requireDurableDirectories();
   const { data } = flags;
   const [fileSystem, directory] = [new NodeFileSystem(), resolve(data)];
   const snapshot = await progress("checking and reading the snapshot", (report) =>
