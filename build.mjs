@@ -11,7 +11,7 @@ const STEPS = [
   ["src/console/build.mjs"],
 ];
 
-// `npx synod` links the clone into npm's cache, and npm prepares each link. The command refreshes its own bundle.
+// npx links the clone into npm's cache, and npm prepares each link. The command refreshes its own bundle.
 if (process.env.npm_command === "exec" && process.env.npm_lifecycle_event === "prepare") process.exit(0);
 if (!existsSync("node_modules/rolldown")) {
   console.error("SYNOD_ERR_BUILD: A clone needs its development dependencies. Run `npm install --include=dev`.");

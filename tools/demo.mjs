@@ -143,7 +143,7 @@ In a second terminal, delete the leader. The writer then logs its pause, and whe
   ${kubectl} logs deployment/synod-demo-writer --tail 5 --follow
 
 Or run the chaos test on this cluster, after \`npm install\`:
-  KUBECONFIG=${quote(KUBECONFIG)} npx synod chaos --kubernetes synod
+  KUBECONFIG=${quote(KUBECONFIG)} npx --no-install synod chaos --kubernetes synod
 
 Ctrl-C ends the port-forwards, and leaves the cluster running. \`npm run demo remove\` deletes it.`);
 }

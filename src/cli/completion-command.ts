@@ -4,8 +4,9 @@ import { publicCommands } from "./root-command.ts";
 const SHELLS = ["bash", "zsh"] as const;
 
 const HELP = `
-Example: enable tab completion in this terminal
-  source <(synod completion bash)
+Example: enable tab completion in this terminal, for bash or for zsh
+  eval "$(synod completion bash)"
+  eval "$(synod completion zsh)"
 `;
 
 export function completionCommand(): Command {

@@ -7,7 +7,7 @@ import { membersNamed } from "../engine/cluster/members-by-name.ts";
 import type { MemberEntry, Members, ResetOptions } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
-import { count, printableJson } from "../base/text/printable.ts";
+import { count, printableJson, shellWord } from "../base/text/printable.ts";
 import { givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
@@ -171,7 +171,7 @@ async function replace(member: string, address: string, { wait, ...flags }: Wait
     throw new SynodError(
       "SYNOD_ERR_NO_SUCH_MEMBER",
       removed
-        ? `${member} was removed already. To add the new member: synod member add ${address}`
+        ? `${member} was removed already. To add the new member: synod member add ${shellWord(address)}`
         : `There is no member ${member}. To refer to a removed member, use its id.`,
     );
   }

@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { formatPeers, parsePeers } from "../engine/bootstrap/peer-list.ts";
 import type { NewMember } from "../backup/restore/restore-member.ts";
 import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
+import { shellWord } from "../base/text/printable.ts";
 
 export function peersOption(): Option {
   return new Option(
@@ -42,9 +43,9 @@ export function withNewMember(command: Command): Command {
 
 /** What to do once the directory is written. `flags` are more options for `synod node`. */
 export function nextSteps({ data, name, address, peers }: NewMember, flags = ""): string {
-  const place = peers === undefined ? `--listen ${address}` : `--peers ${formatPeers(peers)}`;
+  const place = peers === undefined ? `--listen ${shellWord(address)}` : `--peers ${shellWord(formatPeers(peers))}`;
   const start =
-    `Start the member with \`synod node --name ${name} --data ${data} ${place}${flags}\` and the cluster's --key-dir.\n` +
+    `Start the member with \`synod node --name ${name} --data ${shellWord(data)} ${place}${flags}\` and the cluster's --key-dir.\n` +
     "Or start `synod etcd` with this name and with this directory as its --data-dir.\n";
   const first = peers?.[0]?.name ?? name;
   if (first === name) return start + growth(peers);

@@ -9,11 +9,13 @@ import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
 import { requireCommandPlatform } from "./windows.ts";
 
 const EXAMPLES = `
-Examples:
-  synod dev                     start a local cluster of 5 nodes
-  synod kv put greeting hello   write a key
-  synod kv get greeting         read it back
-  synod status                  show which member leads
+Example: start a local cluster
+  synod dev
+
+Example: in another terminal, write a key, read it back, and see which member leads
+  synod kv put greeting hello
+  synod kv get greeting
+  synod status
 `;
 
 /** Commands by their heading in the help. */

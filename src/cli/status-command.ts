@@ -14,7 +14,7 @@ import { explainOldCopies } from "../engine/cluster/copied-directory-advice.ts";
 import { formatPeers } from "../engine/bootstrap/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
-import { printable } from "../base/text/printable.ts";
+import { printable, shellWord } from "../base/text/printable.ts";
 
 /** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
@@ -154,7 +154,7 @@ function oldCopiesNote(all: readonly Status[]): string | null {
   if (copies === null) return null;
   return (
     `\n${copies.message}\nStop all members, and run this with the data directory of ${copies.newest}:\n` +
-    `  synod recover --data DIRECTORY --peers ${formatPeers(voters)}\n` +
+    `  synod recover --data DIRECTORY --peers ${shellWord(formatPeers(voters))}\n` +
     "Then start it, and the others with empty directories. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
   );
 }

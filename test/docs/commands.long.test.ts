@@ -50,14 +50,6 @@ describe("commands in the documentation", () => {
     );
   });
 
-  // The names on npm do not belong to this project, so npm would fetch somebody else's code.
-  it("never fetch synod from npm by its name", () => {
-    const text = ["**/*.md", "helm/**/NOTES.txt", "{src,examples}/**/*.{ts,tsx}"].map(read).join("\n");
-    const fetches =
-      /\b((npm|pnpm|yarn|bun|deno) (i|install|add|dlx)|bunx|npx (?!--no-install)-\S+)( [\w@/.-]+)* (npm:)?synod(-client)?(?![\w/-]|@npm:)/g;
-    expect(text.match(fetches)).toBeNull();
-  });
-
   it.skipIf(!HAS_HELM)("set values that the chart has (needs helm)", () => {
     const commands = read("**/*.md").matchAll(
       /helm (?:install|upgrade|template)(?: --install)? \S+ \.\/helm\/synod((?:'[^']*'|[^\n|#'])*)/g,

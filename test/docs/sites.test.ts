@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { ROOT, run } from "../../tools/programs.ts";
+import { grep } from "../support/repository-files.ts";
 
 /** Open a site in a browser before you add it. The API group `synod.dev` is only a name. */
 const REAL = new Set([
@@ -13,13 +13,9 @@ const REAL = new Set([
 /** Names that are reserved for examples, or that exist only inside a cluster. */
 const RESERVED = /(^|\.)(example\.com|example|test|invalid|svc|local)$/;
 
-it("no file links to a site that is not known to exist", async () => {
-  const link = String.raw`https?://[a-z0-9.-]+\.[a-z]{2,}`;
-  const found = await run(
-    "git",
-    ["grep", "--untracked", "-IioE", link, "--", ":!*package-lock.json", ":!tools/bundle/notices"],
-    { cwd: ROOT },
-  );
+it("no file links to a site that is not known to exist", () => {
+const found = grep(/https?:\/\/[a-z0-9.-]+\.[a-z]{2,}/gi).filter((line) => !/package-lock\.json:|^tools\/bundle\/notices/.test(line));
+expect(found).not.toEqual([]);
   const isKnown = (host = ""): boolean => REAL.has(host) || RESERVED.test(host);
-  expect(found.split("\n").filter((line) => !isKnown(line.split("//")[1]))).toEqual([]);
+  expect(found.filter((line) => !isKnown(line.split("//")[1]))).toEqual([]);
 });

@@ -9,7 +9,7 @@ import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
 const [NODE_20, PNPM] = [findTool("node20"), findTool("pnpm")];
 
 describe.runIf(NODE_20 !== null && PNPM !== null).each([
-  { commands: "npm install && npm run dev-local", synod: "npx synod" },
+  { commands: "npm install && npm run dev-local", synod: "npx --no-install synod" },
   { commands: "pnpm i && pnpm run dev-local", synod: "pnpm exec node bin/synod.mjs" },
 ])("a fresh clone on a machine with Node.js 20 (needs node20 and pnpm)", ({ commands, synod }) => {
   const PATH = [dirname(realpathSync(NODE_20 ?? "/")), dirname(PNPM ?? "/"), "/usr/bin", "/bin"].join(delimiter);

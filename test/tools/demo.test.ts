@@ -81,7 +81,7 @@ it.each(["kind", "minikube"])("starts %s and loads the image once, although it r
     expect(output).toContain(`$ ${platform} `);
     expect(output).toMatch(new RegExp(`images? tag .*/synod-demo:build-\\S+ docker.io/library/${image}\\s`));
     expect(output).toMatch(/helm upgrade .* --reset-then-reuse-values /);
-    expect(output).toContain(`KUBECONFIG=${home}/.kube/synod-demo npx synod chaos --kubernetes synod\n`);
+    expect(output).toContain(`KUBECONFIG=${home}/.kube/synod-demo npx --no-install synod chaos --kubernetes synod\n`);
   }
 });
 

@@ -3,8 +3,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
-import { ROOT, run } from "../../tools/programs.ts";
+import { ROOT } from "../../tools/programs.ts";
 import { findTask, TASKS } from "../../tools/scripts/table.ts";
+import { grep } from "../support/repository-files.ts";
 
 const start = (...args: string[]) =>
   spawnSync(process.execPath, ["tools/scripts/main.ts", ...args], { cwd: ROOT, encoding: "utf8" });
@@ -13,12 +14,13 @@ it("package.json has at most 20 scripts, so that a newcomer can read them", () =
   expect(Object.keys(synod.scripts).length).toBeLessThanOrEqual(20);
 });
 
-it("every file names only scripts and tasks that exist", async () => {
+it("every file names only scripts and tasks that exist", () => {
   // Code passes the words as a list.
   const gap = String.raw`( |", \[?")`;
   const command = `npm${gap}run(${gap}-s)?(${gap}[a-z][a-z0-9:-]*){1,2}`;
-  const found = await run("git", ["grep", "-IoE", command], { cwd: ROOT });
-  const unknown = found.split("\n").filter((line) => {
+  const found = grep(new RegExp(command, "g"));
+expect(found).not.toEqual([]);
+  const unknown = found.filter((line) => {
     const [script = "", task] = line
       .replaceAll(new RegExp(gap, "g"), " ")
       .replace(/.*?:npm run (-s )?/, "")

@@ -27,7 +27,7 @@ const QUICK: Suite = { name: "quick", command: ["npm", "test"] };
 
 const long = (name: string, ...patterns: string[]): Suite => ({
   name,
-  command: ["npx", "vitest", "run", ...files(...patterns.map((pattern) => `test/${pattern}.long.test.ts`))],
+  command: ["npx", "--no-install", "vitest", "run", ...files(...patterns.map((pattern) => `test/${pattern}.long.test.ts`))],
 });
 
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
@@ -86,7 +86,7 @@ const ON_REAL_PROCESSES = files(
   "test/{process,replica,examples}/*.test.ts",
   "test/security/certificates/tls-settings.test.ts",
   "test/package/{replica,installed}.long.test.ts",
-  "test/{net/{grpc/*,accounting/http-server,listener/*},engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
+  "test/{net/{grpc/*,memory-accounting/http-server,listener/*},engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );
 
 /** Tests start the bundle with the Node.js that runs them. */

@@ -32,7 +32,8 @@ export function count(number: number, noun: string): string {
 
 /** Quotes a word for a shell, if it needs that. Control characters become escapes that bash and zsh understand. */
 export function shellWord(word: string): string {
-  if (/^[\w./:@,-]+$/.test(word)) return word;
+  // zsh expands a word that begins with "=".
+  if (/^(?!=)[\w./:@,=-]+$/.test(word)) return word;
   if (printable(word) === word) return `'${word.replaceAll("'", "'\\''")}'`;
   const escape = (character: string): string => Buffer.from(character).toString("hex").replace(/../g, "\\x$&");
   return `$'${word.replace(/['\\]/g, "\\$&").replace(CONTROL, escape)}'`;

@@ -20,6 +20,7 @@ import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-
 import { type Pace, Rounds } from "./retry-rounds.ts";
 import { type JoinCalls, takeJoinStep } from "../membership/learner-promotion.ts";
 import { assert } from "../../base/codec/assert.ts";
+import { shellWord } from "../../base/text/printable.ts";
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
@@ -245,7 +246,7 @@ export class Joiner {
       return "To rejoin instead, run `etcdctl member remove` and `etcdctl member add` for this member.";
     return hasKey
       ? "It rejoins if that cluster answers."
-      : `To rejoin instead, run: synod member replace ${self.name} ${self.address}`;
+      : `To rejoin instead, run: synod member replace ${self.name} ${shellWord(self.address)}`;
   }
 
   async #accept(record: BootstrapRecord): Promise<null> {

@@ -2,6 +2,7 @@ import type { MemberEntry, Members } from "../cluster/types.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import { includesQuorum } from "./preconditions.ts";
 import { type JoinStep, nextJoinStep } from "../membership/learner-promotion.ts";
+import { shellWord } from "../../base/text/printable.ts";
 
 /**
  * How long the old member must be silent before it is replaced. The leader must also have lost contact with it, which
@@ -35,14 +36,14 @@ export function planReplacement(situation: Situation): Step {
       "It is an initial member, but no peer with the bootstrap record answers. If none is left, empty its directory.",
     );
   if (voter === undefined)
-    return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${self.address}`);
+    return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${shellWord(self.address)}`);
   const reason = objection(situation, namesakes);
   if (reason !== null) return wait(reason);
   return nextJoinStep({ ...self, bootstrapped, replaces: voter.id }, members);
 }
 
 function objection({ self, hasKey, members, silentMs }: Situation, namesakes: readonly MemberEntry[]): string | null {
-  const byHand = `To replace it, run: synod member replace ${self.name} ${self.address}`;
+  const byHand = `To replace it, run: synod member replace ${self.name} ${shellWord(self.address)}`;
   if (!hasKey) return `Without a cluster key, it cannot prove that it may replace the old ${self.name}. ${byHand}`;
   for (const { id, name, address, health } of namesakes) {
     if (address !== self.address) return `The old ${name} has another address, ${address}. ${byHand}`;

@@ -195,9 +195,9 @@ const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';
 const SECURE_CURL = `curl ${CA_FLAG} --oauth2-bearer "$(cat "$SYNOD_CREDENTIALS/token")"`;
 const SECURE_ETCDCTL = `etcdctl ${CA_FLAG} --cert "$SYNOD_CREDENTIALS/tls.crt" --key "$SYNOD_CREDENTIALS/tls.key"`;
 
-/** Unless npm started this process, npx may not find synod here, and would fetch somebody else's package. */
+/** npx finds synod only if npm started this process. It must not fetch, because the name on npm is not ours. */
 export function programName(): string {
-  return process.env["npm_command"] === undefined ? "synod" : "npx synod";
+  return process.env["npm_command"] === undefined ? "synod" : "npx --no-install synod";
 }
 
 /** Getting-started hints for the new cluster. `flags`, such as ` --data DIR`, points the printed commands at it. */

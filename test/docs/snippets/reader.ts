@@ -16,7 +16,7 @@ export class Reader {
 
   constructor(clone: string) {
     for (const name of ["package.json", "build.mjs"]) copyFileSync(join(ROOT, name), join(clone, name));
-    // There is no tsconfig.build.json, so `npx synod` fails if it tries to build the project.
+    // There is no tsconfig.build.json, so npx fails if it tries to build the project.
     for (const name of ["bin", "src", "examples", "node_modules"]) symlinkSync(join(ROOT, name), join(clone, name));
     symlinkSync(MAIN, join(clone, "synod"));
     for (const name of ["backup.sh", "worker", "server"])

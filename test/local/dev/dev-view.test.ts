@@ -169,7 +169,7 @@ it("prints first steps with the real addresses and flags", () => {
   expect(lines).toContain("in the console:\n  http://h:9/console\n");
   expect(lines).toContain("curl -X PUT --data 'hello' http://h:1/v1/kv/greeting");
   for (const command of ["kill leader", "start", "add", "remove leader"])
-    expect(lines).toContain(`npx synod dev ${command} --data x`);
+    expect(lines).toContain(`npx --no-install synod dev ${command} --data x`);
   vi.stubEnv("npm_command", undefined);
   expect(usageLines({ name: "n2", url: "" }, "", { page: "", console: "" }, "", plain)).toContain("  synod dev add");
 });
