@@ -37,13 +37,6 @@ function readArguments(): Run {
   return { ci, seed, names: positionals.length > 0 ? positionals : known, results: {} };
 }
 
-/** CI must run the same tests every time, so there a skipped test is a failure. */
-const strictly = (result: Result): Result => ({
-  ...result,
-  failed: [...result.failed, ...result.skipped.map((test) => `${test}\nIt was skipped. Is a tool missing?`)],
-  skipped: [],
-});
-
 /** The failures come last, because CI may keep only the end of its output. */
 function printSummary({ seed, results }: Run): void {
   const all = Object.values(results);
@@ -66,8 +59,7 @@ async function main(): Promise<void> {
   for (const suite of run.ci ? CI_SUITES : ALL_SUITES) {
     if (!run.names.includes(suite.name) || run.results[suite.name]?.failed.length === 0) continue;
     console.log(`\nSuite ${suite.name}, SYNOD_SEED=${run.seed}`);
-    const result = await runSuite(suite);
-    run.results[suite.name] = run.ci ? strictly(result) : result;
+    run.results[suite.name] = await runSuite(suite, run.ci);
     save();
   }
   printSummary(run);

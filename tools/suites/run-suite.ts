@@ -16,8 +16,11 @@ export interface Result {
 /** The message of a failed test says for example how to replay a seed. The stack trace after it is left out. */
 const messageOf = (text: string): string => text.replace(/\n {4}at [^]*/, "").slice(0, 1_000);
 
-/** Runs a suite on this terminal. A command that fails or leaves no report counts as a failure, whatever its tests did. */
-export function runSuite({ name, command, env }: Suite): Promise<Result> {
+/**
+ * Runs a suite on this terminal. A command that fails or leaves no report counts as a failure, whatever its tests did.
+ * CI must run the same tests every time, so with `ci` a skipped test is a failure too, unless it needs something that the Kubernetes cluster never has.
+ */
+export function runSuite({ name, command, env }: Suite, ci: boolean): Promise<Result> {
   return inTemporaryDirectory(async (directory) => {
     const report = join(directory, "report.json");
     const begunMs = performance.now();
@@ -25,21 +28,22 @@ export function runSuite({ name, command, env }: Suite): Promise<Result> {
     const options = { cwd: ROOT, env: { ...process.env, ...env, SYNOD_TEST_REPORT: report } };
     const { status } = spawnSync(program, args, { ...options, stdio: "inherit" });
     const files = existsSync(report) ? (JSON.parse(readFileSync(report, "utf8")) as JsonTestResults).testResults : [];
-    const { passed, failed, skipped } = count(files);
+    const { passed, failed, skipped } = count(files, ci);
     if ((status !== 0 || files.length === 0) && failed.length === 0) failed.push(`${name}: it failed outside any test`);
     return { seconds: Math.round((performance.now() - begunMs) / 1_000), passed, failed, skipped };
   });
 }
 
-function count(files: JsonTestResults["testResults"]): { passed: number; failed: string[]; skipped: string[] } {
+function count(files: JsonTestResults["testResults"], ci: boolean): { passed: number; failed: string[]; skipped: string[] } {
   const total = { passed: 0, failed: [] as string[], skipped: [] as string[] };
   for (const { name, message, assertionResults } of files) {
     const file = relative(ROOT, name);
     if (message) total.failed.push(`${file}: ${messageOf(message)}`);
-    for (const { status, fullName, failureMessages } of assertionResults) {
+    for (const { status, fullName, failureMessages, meta } of assertionResults) {
       const test = `${file}: ${fullName}`;
       if (status === "passed") total.passed++;
       else if (status === "failed") total.failed.push([test, ...(failureMessages ?? []).map(messageOf)].join("\n"));
+      else if (ci && !("clusterLacks" in (meta ?? {}))) total.failed.push(`${test}\nIt was skipped. Is a tool missing?`);
       else total.skipped.push(test);
     }
   }

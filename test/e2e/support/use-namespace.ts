@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, type TestContext } from "vitest";
+import { afterAll, afterEach, beforeAll, type TestContext, TestRunner } from "vitest";
 import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import type { Ability } from "../../harness/kubernetes/cluster/kubernetes-cluster.ts";
 import { Place } from "../../harness/kubernetes/place.ts";
@@ -28,5 +28,8 @@ export function useNamespace(name: string): () => { readonly place: Place } {
 /** Skips a test if the cluster lacks an ability, and says why. */
 export function needs(ability: Ability, skip: TestContext["skip"]): void {
   const reason = kubernetesCluster.lacks[ability];
-  if (reason !== undefined) skip(reason);
+  if (reason === undefined) return;
+  // tools/suites/run-suite.ts reads this, because CI counts every other skipped test as a failure.
+  Object.assign(TestRunner.getCurrentTest()?.meta ?? {}, { clusterLacks: ability });
+  skip(reason);
 }
