@@ -7,7 +7,6 @@
 #   docker build -t synod:dev-etcd --target etcd .
 #
 # The lock file names the version and the checksum of every package. `npm install` takes exactly these versions, too.
-# `npm ci` would also need the packages of all other platforms, which few mirrors of the registry have.
 #
 # In a company's network, all of these are optional, and no secret gets into the image:
 #

@@ -65,7 +65,13 @@ it("every entry point of the package loads, and each function that starts a memb
         if (name.startsWith("start")) start({}).catch(({ message }) => console.error(name, message));`;
   const { status, stderr } = node("--input-type=commonjs", "-e", program);
   expect(status, stderr).toBe(0);
-  expect(stderr.trim().replaceAll(/ .*WSL 2.*/g, "").split("\n").toSorted()).toEqual(["startCluster", "startMember", "startReplica"]);
+  expect(
+    stderr
+      .trim()
+      .replaceAll(/ .*WSL 2.*/g, "")
+      .split("\n")
+      .toSorted(),
+  ).toEqual(["startCluster", "startMember", "startReplica"]);
 });
 
 const PORTABLE_SCRIPTS = new Set(["prepare", "build", "typecheck", "lint", "format", "paxos", "sim", "example"]);

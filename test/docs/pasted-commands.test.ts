@@ -4,7 +4,7 @@ import { REPOSITORY_FILES } from "../support/repository-files.ts";
 /** Pages, the chart, and the sources of help, errors, conditions and the browser's pages. */
 const FILES = REPOSITORY_FILES.filter(({ path }) => path.endsWith(".md") || !/^test\/|lock\.json$/.test(path));
 
-const PROGRAM = String.raw`(?:\$\{(?:synod|kubectl|curl|etcdctl)\}|synod|kubectl|helm|curl|etcdctl|docker|minikube|npm|npx) `;
+const PROGRAM = String.raw`(?:synod|kubectl|helm|curl|etcdctl|docker|minikube|npm|npx) `;
 /** A shell block, a command between backticks or double quotes, and a command on a line of its own. */
 const COMMAND = new RegExp(
   [
@@ -29,8 +29,10 @@ const FETCHES =
 
 it("every printed command can be pasted into bash and zsh", () => {
   const commands = FILES.flatMap(({ path, text }) => {
-    const rendered = text.replaceAll("{{ $kubectl }}", "kubectl").replaceAll(/\{\{.*?\}\}/g, "X");
-    return (rendered.match(COMMAND) ?? []).map((command) => ({ path, command: command.replaceAll(/\$\{.*?\}/g, "X") }));
+    const rendered = text
+      .replaceAll(/(?:\{\{ \$|\$\{)(synod|kubectl|curl|etcdctl) ?\}+/g, "$1")
+      .replaceAll(/\{\{.*?\}\}|\$\{.*?\}|<\/?span>/g, "X");
+    return (rendered.match(COMMAND) ?? []).map((command) => ({ path, command }));
   });
   expect(commands.length).toBeGreaterThan(500);
   expect(commands.filter(({ command }) => breaks(command))).toEqual([]);
@@ -38,7 +40,9 @@ it("every printed command can be pasted into bash and zsh", () => {
 
 // The names synod, synod-client and synod-replica on npm do not belong to this project.
 it("no printed command can fetch somebody else's package", () => {
-  expect(FILES.flatMap(({ path, text }) => (text.match(FETCHES) ?? []).map((found) => `${path}: ${found}`))).toEqual([]);
+  expect(FILES.flatMap(({ path, text }) => (text.match(FETCHES) ?? []).map((found) => `${path}: ${found}`))).toEqual(
+    [],
+  );
 });
 
 it.each(["ls # all", "curl h/?a=1", "helm --set a[0]=b", "grep ==", 'echo "hi!a"', "synod kv get <key>"])(

@@ -14,8 +14,10 @@ const REAL = new Set([
 const RESERVED = /(^|\.)(example\.com|example|test|invalid|svc|local)$/;
 
 it("no file links to a site that is not known to exist", () => {
-const found = grep(/https?:\/\/[a-z0-9.-]+\.[a-z]{2,}/gi).filter((line) => !/package-lock\.json:|^tools\/bundle\/notices/.test(line));
-expect(found).not.toEqual([]);
+  const found = grep(/https?:\/\/[a-z0-9.-]+\.[a-z]{2,}/gi).filter(
+    (line) => !/package-lock\.json:|^tools\/bundle\/notices/.test(line),
+  );
+  expect(found).not.toEqual([]);
   const isKnown = (host = ""): boolean => REAL.has(host) || RESERVED.test(host);
   expect(found.filter((line) => !isKnown(line.split("//")[1]))).toEqual([]);
 });

@@ -19,7 +19,7 @@ it("every file names only scripts and tasks that exist", () => {
   const gap = String.raw`( |", \[?")`;
   const command = `npm${gap}run(${gap}-s)?(${gap}[a-z][a-z0-9:-]*){1,2}`;
   const found = grep(new RegExp(command, "g"));
-expect(found).not.toEqual([]);
+  expect(found).not.toEqual([]);
   const unknown = found.filter((line) => {
     const [script = "", task] = line
       .replaceAll(new RegExp(gap, "g"), " ")

@@ -21,7 +21,13 @@ it("CI accepts a test that kind cannot run, and no other skipped test", () =>
       });`;
     writeFileSync(join(directory, "a.test.js"), tests);
     const vitest = '"$0" node_modules/vitest/vitest.mjs run --root "$1" --globals --reporter=json';
-    const command = ["sh", "-c", `${vitest} --outputFile="$SYNOD_TEST_REPORT" >/dev/null`, process.execPath, directory] as const;
+    const command = [
+      "sh",
+      "-c",
+      `${vitest} --outputFile="$SYNOD_TEST_REPORT" >/dev/null`,
+      process.execPath,
+      directory,
+    ] as const;
     expect(await runSuite({ name: "a", command, env: { SYNOD_E2E_CLUSTER: "kind" } }, true)).toMatchObject({
       failed: [expect.stringContaining("tool\nIt was skipped")],
       skipped: [expect.stringContaining("kind route")],

@@ -18,7 +18,8 @@ const messageOf = (text: string): string => text.replace(/\n {4}at [^]*/, "").sl
 
 /**
  * Runs a suite on this terminal. A command that fails or leaves no report counts as a failure, whatever its tests did.
- * CI must run the same tests every time, so with `ci` a skipped test is a failure too, unless it needs something that the Kubernetes cluster never has.
+ * CI must run the same tests every time, so with `ci` a skipped test is a failure too, unless it needs something that
+ * the Kubernetes cluster never has.
  */
 export function runSuite({ name, command, env }: Suite, ci: boolean): Promise<Result> {
   return inTemporaryDirectory(async (directory) => {
@@ -34,7 +35,10 @@ export function runSuite({ name, command, env }: Suite, ci: boolean): Promise<Re
   });
 }
 
-function count(files: JsonTestResults["testResults"], ci: boolean): { passed: number; failed: string[]; skipped: string[] } {
+function count(
+  files: JsonTestResults["testResults"],
+  ci: boolean,
+): { passed: number; failed: string[]; skipped: string[] } {
   const total = { passed: 0, failed: [] as string[], skipped: [] as string[] };
   for (const { name, message, assertionResults } of files) {
     const file = relative(ROOT, name);
@@ -43,7 +47,8 @@ function count(files: JsonTestResults["testResults"], ci: boolean): { passed: nu
       const test = `${file}: ${fullName}`;
       if (status === "passed") total.passed++;
       else if (status === "failed") total.failed.push([test, ...(failureMessages ?? []).map(messageOf)].join("\n"));
-      else if (ci && !("clusterLacks" in (meta ?? {}))) total.failed.push(`${test}\nIt was skipped. Is a tool missing?`);
+      else if (ci && !("clusterLacks" in (meta ?? {})))
+        total.failed.push(`${test}\nIt was skipped. Is a tool missing?`);
       else total.skipped.push(test);
     }
   }

@@ -27,7 +27,13 @@ const QUICK: Suite = { name: "quick", command: ["npm", "test"] };
 
 const long = (name: string, ...patterns: string[]): Suite => ({
   name,
-  command: ["npx", "--no-install", "vitest", "run", ...files(...patterns.map((pattern) => `test/${pattern}.long.test.ts`))],
+  command: [
+    "npx",
+    "--no-install",
+    "vitest",
+    "run",
+    ...files(...patterns.map((pattern) => `test/${pattern}.long.test.ts`)),
+  ],
 });
 
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;

@@ -84,4 +84,3 @@ export function moveFile(from: string, to: string): Promise<void> {
     await clientFiles.syncDirectory(dirname(to));
   });
 }
-

@@ -9,7 +9,10 @@ export const NO_MEMBERS = "Members do not run on Windows itself, because Node.js
 /** Throws `SYNOD_ERR_BAD_REQUEST` on Windows, with `reason` and what to do instead. */
 export function refuseWindows(reason: string): void {
   if (process.platform !== "win32") return;
-  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${reason} Run this in WSL 2 (\`wsl --install\`) or in a Linux container.`);
+  throw new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    `${reason} Run this in WSL 2 (\`wsl --install\`) or in a Linux container.`,
+  );
 }
 
 /** `range` names the oldest release of each major version. A later major version may start too. */

@@ -36,7 +36,9 @@ export function planReplacement(situation: Situation): Step {
       "It is an initial member, but no peer with the bootstrap record answers. If none is left, empty its directory.",
     );
   if (voter === undefined)
-    return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${shellWord(self.address)}`);
+    return wait(
+      `The cluster has no voter named ${self.name}. To add it, run: synod member add ${shellWord(self.address)}`,
+    );
   const reason = objection(situation, namesakes);
   if (reason !== null) return wait(reason);
   return nextJoinStep({ ...self, bootstrapped, replaces: voter.id }, members);
