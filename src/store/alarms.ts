@@ -20,7 +20,7 @@ export class AlarmTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   #raised: readonly Alarm[] = [];
 
-  /** The oldest comes first. */
+  /** The active alarms, oldest first. */
   get raised(): readonly Alarm[] {
     return this.#raised;
   }

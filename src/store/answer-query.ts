@@ -37,7 +37,10 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
   }
 }
 
-/** Long keys end the list early, because a client closes its connection if an answer is too large. */
+/**
+ * Lists the keys of a lease, up to `MAX_LISTED` keys or `MAX_ANSWER_BYTES`. The limit in bytes matters for long keys,
+ * because a client closes its connection if an answer is too large.
+ */
 function keysOfLease(keyspace: Keyspace, id: LeaseId, after?: Uint8Array): { keys: Uint8Array[]; more: boolean } {
   const keys: Uint8Array[] = [];
   for (let bytes = 0; ;) {

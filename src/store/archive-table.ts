@@ -6,7 +6,7 @@ export const MAX_ARCHIVES = 8;
 
 /** The last report about one archive. It is replicated, so it outlives the archiver and any member. */
 export interface ArchiveWatermark {
-  /** A command with the empty name forgets all archives. */
+  /** The archive's name. A command with the empty name forgets all archives. */
   readonly name: string;
   /** Higher than every version that the author of this watermark has seen. */
   readonly version: number;
@@ -18,7 +18,7 @@ export interface ArchiveWatermark {
   readonly revision: number;
   /** No unarchived write is older than this time, in milliseconds since 1970 by a member's clock. 0 if unknown. */
   readonly sinceMs: number;
-  /** Empty while the archiver works. */
+  /** The archiver's last error. Empty while the archiver works. */
   readonly error: string;
   /** Empty, or the command that makes a restore give this cluster's state and not another timeline's. */
   readonly choose: string;
@@ -52,7 +52,7 @@ export class ArchiveTable implements StateTable {
     return Math.max(this.#forgotten, ...this.watermarks.map(({ version }) => version));
   }
 
-  /** A command that comes late or twice does nothing. */
+  /** Stores a watermark if its version is newer than the stored one. So a late or repeated command does nothing. */
   swap(watermark: ArchiveWatermark): void {
     const old = this.watermarks.find(({ name }) => name === watermark.name);
     if (watermark.version <= (old?.version ?? this.#forgotten)) return;
@@ -71,8 +71,9 @@ export class ArchiveTable implements StateTable {
   }
 
   /**
-   * Call this after each command. The time of a complete archive follows the timestamps, so it stops at the timestamp
-   * of the first write that the archive lacks. A time in the future would hide that write's age.
+   * Updates `sinceMs` of each archive. Call it after each command. While an archive is complete, `sinceMs` follows the
+   * log's timestamps, so it stops at the first write that the archive lacks. A `sinceMs` in the future is moved back,
+   * because it would hide that write's age.
    */
   noteTime(revision: number, loggedAtMs: number): void {
     for (const watermark of this.watermarks)

@@ -34,7 +34,7 @@ export class AttributesTable implements StateTable, VersionedAttributes {
     return this.entries.length;
   }
 
-  /** Does nothing unless `version` is the next one. */
+  /** Replaces all entries if `version` is the table's next version. Otherwise it does nothing. */
   swap({ version, entries }: VersionedAttributes): void {
     if (version !== this.version + 1) return;
     this.version = version;

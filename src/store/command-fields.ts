@@ -20,24 +20,24 @@ export const UNCONDITIONAL = -1;
  * Parses an encoded command and holds the positions of its fields. One object is reused for all commands, so that
  * parsing allocates no memory. All integers are little-endian; u53 takes eight bytes.
  *
- *     put, delete        type u8, retry u8, retry fields, body
- *     transaction        type u8, retry u8, retry fields, body as in transactions/transaction-codec.ts
- *     retry fields       none; or length u32 and UTF-8; or session u53, sequence u53, acknowledged u53
- *     body               conditional u8, prevRevision u53 if conditional, key length u32, key, value
- *     grantLease         type u8, retry u8, retry fields, id i64, ttl u53, nonce u53
- *     renewLease         type u8, id i64
- *     renewLeases        type u8, id i64 for each lease
- *     revokeLease        type u8, retry u8, retry fields, id i64
- *     compact            type u8, retry u8, retry fields, revision u53
- *     setAlarm           type u8, kind u8, member i64, raised u8
- *     swapAttributes         type u8, body as in attributes-table.ts
- *     setArchiveWatermark type u8, body as in archive-table.ts
- *     changeUsers        type u8, body as in etcd-users/user-change.ts
+ *     put, delete          type u8, retry u8, retry fields, body
+ *     transaction          type u8, retry u8, retry fields, body as in transactions/transaction-codec.ts
+ *     retry fields         none; or length u32 and UTF-8; or session u53, sequence u53, acknowledged u53
+ *     body                 conditional u8, prevRevision u53 if conditional, key length u32, key, value
+ *     grantLease           type u8, retry u8, retry fields, id i64, ttl u53, nonce u53
+ *     renewLease           type u8, id i64
+ *     renewLeases          type u8, id i64 for each lease
+ *     revokeLease          type u8, retry u8, retry fields, id i64
+ *     compact              type u8, retry u8, retry fields, revision u53
+ *     setAlarm             type u8, kind u8, member i64, raised u8
+ *     swapAttributes       type u8, body as in attributes-table.ts
+ *     setArchiveWatermark  type u8, body as in archive-table.ts
+ *     changeUsers          type u8, body as in etcd-users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.
  */
 export class CommandFields {
-  /** 0 for an empty command. */
+  /** The command's type code; 0 for an empty command. */
   code = 0 as CommandCode;
   retry = RETRY_NONE;
   idempotencyStart = 0;

@@ -10,7 +10,7 @@ export const STORE_COMMANDS: CommandRules = {
   isSafeToRetry,
   needsLogTime,
   versionOf: stateVersionOf,
-  // A flood of other writes must not cost anybody a lease.
+  // Renewals have priority, so that a flood of other writes cannot make a lease expire.
   isUrgent: (command) => traitsOf(command) === COMMANDS.renewLease,
   isLeaderOnly: (command) => traitsOf(command)?.sender === "leader",
   senderBytes: commandStart,

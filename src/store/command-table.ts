@@ -22,7 +22,7 @@ interface CommandTraits {
    * its result is true, whatever other clients did in between.
    */
   readonly repeatable: "withToken" | "always" | "never";
-  /** synod's own API accepts only `client` commands. */
+  /** Who may send the command. synod's own API accepts only `client` commands. */
   readonly sender: "client" | "leader" | "member" | "etcdPort";
   /** The `kind` label of the `synod_commands_total` metric. Null if the metric leaves it out. */
   readonly metric: string | null;

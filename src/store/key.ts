@@ -7,7 +7,10 @@ import { SynodError } from "../base/errors/synod-error.ts";
  */
 export type ByteString = string;
 
-/** The longest key fits, so its string is flat. A much larger chunk could overflow the stack. */
+/**
+ * The most bytes for one call of `String.fromCharCode`. The longest key fits, so V8 stores it as a flat string and not
+ * as a concatenation. Far more arguments could overflow the stack.
+ */
 const CHUNK = 8192;
 
 /** The bytes from `start` to `end` as a byte string. */

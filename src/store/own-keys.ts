@@ -21,7 +21,7 @@ export function isOwnKey(key: Uint8Array): boolean {
   return suffixEndsAt(key, key.length) && OWN_ENDING.test(byteStringOf(key.subarray(-LONGEST_ENDING)));
 }
 
-/** A quick test that rules out almost all keys. */
+/** Whether `OWN_SUFFIX` ends at offset `end`. This quick test rules out almost all keys. */
 export function suffixEndsAt(bytes: Uint8Array, end: number): boolean {
   const start = end - OWN_SUFFIX.length;
   if (start <= 0) return false;

@@ -98,7 +98,7 @@ function* shortlist(items: readonly RangeItem[], order: RangeOrder, limit: numbe
 /** The first `limit` items in this order. They come in key order, and ties stay in it. */
 export function* best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
   const { by, descending } = order;
-  // No budget counts the bytes of the keys, and comparing long ones would take seconds.
+  // The items are in key order already. Sorting long keys again could take seconds, which no budget accounts for.
   if (by === "key") return (descending ? items.toReversed() : items).slice(0, limit);
   const costOf = (item: RangeItem): number => 1 + (by === "value" ? item.value.length >> 4 : 0);
   return yield* partialSort(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);

@@ -59,7 +59,10 @@ export interface RangeQuery extends ReadRange {
    * only inside a member: neither the client protocol nor a command carries it.
    */
   readonly skipsCount?: true;
-  /** Also reads a compacted revision that this member still holds. It needs `skipsCount`, and is as internal. */
+  /**
+   * Also reads a compacted revision that this member still holds. It needs `skipsCount`, and likewise works only inside
+   * a member.
+   */
   readonly readsHeld?: true;
 }
 

@@ -74,7 +74,7 @@ export const STORE_RESULTS: ResultRules<StoreResult> = {
   mix: mixResult,
   parts: (result) => (result.type === "transaction" ? 1 + countResults(result) : 1),
   dataBytes: (result) => (result.type === "transaction" ? recordBytes(result) : 0),
-  // Another copy can succeed once the caller has the permission.
+  // A denial is not recorded for retries, so that a retry can succeed once the user has the permission.
   isForgotten: (result) => result.type === "denied",
   separate: separateResults,
 };

@@ -1,4 +1,5 @@
-// Checks for a state from a file. Its checksum proves only that the file is as somebody wrote it.
+// Validates a state that comes from a backup or an import. The file's checksum proves only that its bytes are
+// unchanged, not that their author wrote a valid state.
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { StateTables } from "./all-tables.ts";
 import { ALL_KEYS } from "./key-range.ts";
@@ -6,7 +7,8 @@ import { MAX_VALUE_BYTES } from "./limits.ts";
 import { type KeyRecord, NO_LEASE } from "./records.ts";
 
 /**
- * A counter stops counting at 2^53, so it needs room. A backup may hold more than an import, which goes on counting.
+ * The highest counters, such as revisions, that an import and a restore accept. Numbers are exact only up to 2^53, so a
+ * counter needs room to grow. A restore accepts more, because an imported cluster goes on counting before its backup.
  */
 export const MAX_IMPORTED_COUNTER = 2 ** 52;
 export const MAX_RESTORED_COUNTER = 2 ** 52 + 2 ** 51;
@@ -37,7 +39,7 @@ export function checkKeyspace({ keys, leases, leasedKeys }: StateTables, logTime
     if (id === NO_LEASE) throw new DecodeError("a lease has no id");
     attached += leasedKeys.first(id, Infinity).filter((key) => keys.get(key)?.lease === id).length;
   }
-  // The end of a lease would never finish deleting a key that does not belong to it.
+  // If a lease listed a key that does not belong to it, `Keyspace.end` would try to delete that key forever.
   if (attached !== leased || attached !== leasedKeys.size) throw new DecodeError("its keys do not match its leases");
 }
 

@@ -6,7 +6,7 @@ export type { Steps };
 /** The number of keys that one step reads or writes. */
 export const KEYS_PER_STEP = bound("keysPerStep", 256);
 
-/** Comparing or copying a long key takes as long as this many ordinary keys. */
+/** The cost of comparing or copying a key of this length, where an ordinary key costs 1. */
 export function weightOfKey(bytes: number): number {
   return 1 + (bytes >> 10);
 }

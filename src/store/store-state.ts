@@ -82,7 +82,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #owner: Owner = NOBODY;
   /** Whether the current command comes from the etcd port. */
   #hasEtcdPrincipal = false;
-  /** One command can end many leases, each in its own revision. A restore may have to stop between them. */
+  /**
+   * The revision at which a point-in-time restore stops. It can lie within one command, because a command can end many
+   * leases, each in its own revision.
+   */
   #lastRevision = Infinity;
 
   /** Takes ownership of the tables. */
@@ -333,7 +336,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return limit === null ? null : refusedAtLimit("SYNOD_ERR_BUSY", limit);
   }
 
-  /** A command from the etcd port uses the member's own session. */
+  /**
+   * The owner under which retries of the current command are deduplicated. A command from the etcd port has none,
+   * because it uses the member's own session.
+   */
   get #retryOwner(): Owner {
     return this.#hasEtcdPrincipal ? NOBODY : this.#owner;
   }

@@ -16,7 +16,7 @@ export const LIFETIMES: readonly Plant[] = [
   {
     name: "single-member-ignores-late-calls",
     rule: "13a",
-    mistake: "A lone initial member goes on serving when its former peers get through.",
+    mistake: "A single-member cluster goes on serving when its former peers get through.",
     patches: [{ file: JOINER, replace: "this.#parts.stopServing(reason);", by: "void reason;" }],
   },
   {

@@ -5,10 +5,14 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
 
-/** Only the resolution of the window's end. */
+/** How often `monitor` checks whether the window has ended. */
 const CHECK_MS = 1_000;
 
-/** A member that has stopped as a second cluster asks again at its next start, however old its cluster is by then. */
+/**
+ * The ten minutes in which a single-member cluster fences itself if it learns that its former cluster still runs. The
+ * window normally begins at the bootstrap. This class renews it at the start after such a fence, however old the
+ * cluster is by then, so that a restart alone cannot put two clusters into service.
+ */
 export class MismatchWindow {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
@@ -27,7 +31,7 @@ export class MismatchWindow {
     this.#isRenewed = (await this.#fileSystem.readFile(this.#path)) !== null;
   }
 
-  /** Closes the window once the member has run for its length, or has another member. */
+  /** Closes the window once the member has run for `MISMATCH_WINDOW_MS`, or its cluster has a second member. */
   monitor(
     clock: Pick<MemberClock, "every">,
     service: Pick<MemberService, "replaying" | "fence" | "configuration">,
@@ -39,7 +43,7 @@ export class MismatchWindow {
       if (ranMs < MISMATCH_WINDOW_MS && isStillAlone(service.configuration)) return;
       cancel();
       this.#isRenewed = false;
-      // If the file stays, the next start only asks once more.
+      // A failure is harmless: if the file stays, the next start only opens the window once more.
       this.#fileSystem.remove(this.#path).catch(() => {});
     });
     return cancel;

@@ -1,6 +1,6 @@
 import { collectGarbage } from "./process-memory.ts";
 
-/** A burst of large requests makes several megabytes of garbage in this time. */
+/** The shortest interval between memory checks. A burst of large requests makes megabytes of garbage in this time. */
 const CHECK_MS = 50;
 /** The process can grow by this much in `CHECK_MS`. With more room it checks less often, which saves CPU when idle. */
 const BURST_BYTES = 80 * 1024 * 1024;
@@ -8,7 +8,10 @@ const BURST_BYTES = 80 * 1024 * 1024;
 const MAX_CHECK_MS = 1_000;
 /** Below this share of its limit, the process leaves its garbage to V8. */
 const PRESSURE = 0.7;
-/** Above it, the process may grow by this share of its limit between two collections. Each takes about 20 ms. */
+/**
+ * Above `PRESSURE`, the process may grow by this share of its limit between two garbage collections. A collection takes
+ * about 20 ms.
+ */
 const GROWTH = 1 / 32;
 
 /**
@@ -21,7 +24,7 @@ export function collectUnderPressure(
   residentBytes: () => number = () => process.memoryUsage.rss(),
   collect: () => void = collectGarbage,
 ): () => void {
-  /** The least memory since the last collection. */
+  /** The lowest memory use seen since the last garbage collection. */
   let leastBytes = Infinity;
   let timer = setTimeout(check, CHECK_MS).unref();
   function check(): void {
@@ -29,7 +32,7 @@ export function collectUnderPressure(
     try {
       delayMs = collectIfDue();
     } catch (error) {
-      // Linux tells the size through a file, and the process may have no descriptor left.
+      // On Linux, Node.js reads the memory use from a file, which fails if the process has no file descriptor left.
       if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     }
     timer = setTimeout(check, delayMs).unref();

@@ -21,7 +21,7 @@ export interface ShutdownParts {
   readonly limits: LimitReports;
   readonly directory: Directory;
   readonly pinned: PinnedDirectory;
-  /** A bootstrap that is under way can still replace it. */
+  /** The current transport. This is a function because a bootstrap in progress can still replace the transport. */
   transport(): Transport | null;
   /** Ends the attempts to join a cluster, and the monitors. */
   stopBackground(): void;

@@ -17,10 +17,16 @@ import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/dir
 import { requireMachine } from "../../engine/calls/attempt.ts";
 import { MemberStart, type StartParts } from "../../engine/bootstrap/member-start.ts";
 
-/** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
+/**
+ * The timeout for asking a peer for a membership change, which takes several syncs. It exceeds the peer's own timeout,
+ * because a shorter one would hide the peer's answer and report a false failure.
+ */
 const CHANGE_MS = 35_000;
 
-/** One redial interval of a former peer, and time for its handshake. No link exists yet that could be measured. */
+/**
+ * How long a member listens for former peers before it bootstraps: their longest redial interval, plus time for a
+ * handshake. The value is fixed, because no link exists yet whose speed could be measured.
+ */
 const LISTEN_MS = DEFAULT_LIMITS.backoffMaxMs + 200;
 
 /** How a plugin changes the bootstrap of a cluster. */
@@ -59,7 +65,7 @@ export function createStart(parts: JoinParts): MemberStart {
     onlyBootstraps,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
-    // No peer can remember a port that the kernel has just picked.
+    // With port 0 the kernel picks a new port, which no former peer can know. So there is no call to wait for.
     listenMs: "port" in settings.address && settings.address.port === 0 ? 0 : LISTEN_MS,
     wasStopped: () => parts.mismatchWindow.isRenewed,
     note,

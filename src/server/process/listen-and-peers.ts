@@ -23,7 +23,7 @@ export interface PlaceOptions {
   readonly existing?: boolean;
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+/** Parses the options for the listen address and the peers. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function readPlace(options: PlaceOptions): Place {
   const { name = "", listen, alsoListen = [], peers: list, existing = false, unixPeers = false } = options;
   const parse = (text: string): ListenAddress => (unixPeers ? { path: text } : parseListen(text));

@@ -9,21 +9,27 @@ import { repeatFilter } from "./repeat-filter.ts";
 /** How often a member checks that its data directory is in place. */
 const DIRECTORY_CHECK_MS = 1_000;
 
-/** The WAL's file stays open when its directory goes. So writes succeed, but the next process would not find them. */
+/**
+ * Checks every second that the data directory is still in place. If it is deleted or unmounted, the WAL's file stays
+ * open, so writes would succeed although the next process could not find them.
+ */
 export function monitorDirectory(directory: PinnedDirectory): Cancel {
-  // A disk that hangs must not collect a check for each second.
+  // Only one check runs at a time, so that checks do not pile up on a disk that hangs.
   let looking = false;
   const look = async (): Promise<void> => {
     if (looking) return;
     looking = true;
-    // The WAL itself notices a disk that fails.
+    // Disk errors can be ignored here, because the WAL notices a failing disk itself.
     await directory.check().catch(() => {});
     looking = false;
   };
   return systemClock.every(DIRECTORY_CHECK_MS, () => void look());
 }
 
-/** A check reads only this member's own state, so a slow link or disk cannot mislead it. */
+/**
+ * How often a member compares its list of peers with its configuration. Both are local, so a slow link or disk cannot
+ * cause a false warning.
+ */
 const LIST_CHECK_MS = 1_000;
 
 /** Warns while a member's list of peers differs from its cluster. Returns a function that stops the checks. */

@@ -10,7 +10,8 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
   let lastType = "";
   return {
     event: (event) => {
-      // Without a majority, a member starts several pre-votes a second. They would bury the lines that say why.
+      // Without a majority, a member starts several pre-votes a second. Repeats get a lower log level, because they
+      // would bury the lines that explain the outage.
       log[event.type === "preVoteStarted" && lastType === event.type ? "debug" : "info"]({ event }, event.type);
       lastType = event.type;
       service.observe(event);

@@ -44,7 +44,10 @@ export function openDirectory(
   });
 }
 
-/** A bare mount point must not become a new member, which could bootstrap an empty cluster. */
+/**
+ * With `reopens`, throws `SYNOD_ERR_DISK` unless the data directory is still there and belongs to this member.
+ * Otherwise the empty mount point of a lost volume would become a new member, which could bootstrap an empty cluster.
+ */
 export async function requireOwnDirectory(pinned: PinnedDirectory, { data, reopens }: MemberOptions): Promise<void> {
   if (reopens === undefined) return;
   try {

@@ -3,7 +3,7 @@ import { isMainThread } from "node:worker_threads";
 import { MAX_CONNECTIONS } from "../../base/limits.ts";
 
 /**
- * Files that a member opens for itself: about 40 for its log, snapshots, links to peers and calls to other members, and
+ * Files that a member opens for itself: about 40 for its WAL, snapshots, links to peers and calls to other members, and
  * briefly more when it sends a snapshot or replaces links.
  */
 const OWN_FILES = 128;
@@ -19,7 +19,7 @@ export function connectionLimit(files: number): number {
 export function openFilesLimit(): number {
   const soft = softLimit();
   if (Number.isNaN(soft)) return Infinity;
-  // A member in a worker thread leaves half of them to its application.
+  // A member in a worker thread leaves half of the file descriptors to its application.
   return isMainThread ? soft : Math.floor(soft / 2);
 }
 
@@ -27,7 +27,7 @@ function softLimit(): number {
   try {
     return Number(/^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1]);
   } catch {
-    // Node's report works on other systems too, but it takes a noticeable part of a member's start.
+    // Node's diagnostic report has the limit on other systems too. It is only the fallback, because it slows the start.
     const { userLimits } = process.report.getReport() as {
       readonly userLimits?: Record<string, { readonly soft: unknown }>;
     };

@@ -19,7 +19,8 @@ export interface MemberOptions {
   /** The host:port of each member is the name of a socket file. */
   readonly unixPeers?: boolean;
   /**
-   * All members, as in `a=host:port,b=host:port`. They bootstrap their cluster, and return after the loss of a disk.
+   * All members, as in `a=host:port,b=host:port`. With this list, they bootstrap their cluster by themselves, and a
+   * member that has lost its disk rejoins.
    */
   readonly peers?: string;
   /** With `peers`: never bootstrap a cluster. */
@@ -34,7 +35,7 @@ export interface MemberOptions {
   readonly secure?: boolean;
   /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */
   readonly allowHost?: readonly string[];
-  /** Sentences about these options, for the log. */
+  /** Warnings about these options, which the member logs at its start. */
   readonly warnings?: readonly string[];
   readonly logLevel?: string;
   readonly logOutput?: LogOutputOptions;
@@ -57,7 +58,10 @@ export interface MemberOptions {
    * The memory that the process may use, in MiB. Default: the container's limit, or else all of the machine's memory.
    */
   readonly memoryMib?: number;
-  /** The member runs in the thread of an application, perhaps beside others. It leaves memory and files to them. */
+  /**
+   * The member runs in the thread of an application, perhaps beside other members. So it must not claim all of the
+   * process's memory and file descriptors.
+   */
   readonly sharesThread?: boolean;
   readonly snapshotBytes?: number;
   readonly storage?: StorageOptions;

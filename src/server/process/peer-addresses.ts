@@ -22,14 +22,20 @@ export class PeerAddresses {
     this.#relocate = relocate;
   }
 
-  /** Uses `address` for `peer` until it has a link, or another configured address. Returns whether that is news. */
+  /**
+   * Overrides the address of `peer` until the peer has a link, or another configured address. Returns whether the
+   * address to dial has changed.
+   */
   move(peer: MemberInfo, address: string): boolean {
     const isNews = address !== (this.#movedTo(peer) ?? peer.address);
     this.#moved.set(peer.id, { from: peer.address, to: address });
     return isNews;
   }
 
-  /** Drops the override when a link comes or goes. It is wrong once the peer moves, as a pod does at each restart. */
+  /**
+   * Drops the address override of `peer`. Call it when a link opens or closes, because the override becomes wrong when
+   * the peer moves again, as a pod does at each restart.
+   */
   forget(peer: MemberId): void {
     this.#moved.delete(peer);
   }

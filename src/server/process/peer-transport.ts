@@ -29,7 +29,7 @@ export interface LinkTls {
 
 const routeOf = (tls: LinkTls | null, unix: boolean): Route => ({ unix, tls: tls?.dialTls.bind(tls) });
 
-/** Every HTTP call to another member must use this, so that it is as safe as a link. */
+/** The `fetch` for all HTTP calls to other members. It protects them in the same way as the links between members. */
 export function fetchForPeers(
   { keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">,
   tls: LinkTls | null,
@@ -151,9 +151,9 @@ export function createTransport(parts: {
         member.linkDown(peer);
       },
       onUnreachable: ({ peer, name, address, connects }, cause) => {
-        // A new peer may take any time to start, and to appear in DNS.
+        // A newly added peer causes no warning, because it may take any time to start and to appear in DNS.
         const level = connects > 0 || earlierPeers.has(peer) ? "warn" : "info";
-        // After each link, a failure is news again.
+        // `connects` is part of the topic, so that the first failure after each successful link is logged again.
         if (isDue([peer, connects, cause].join())) log[level]({ peer: name, address, cause }, "cannot reach a peer");
       },
       onRefused: (refusal) => {

@@ -16,9 +16,9 @@ import type { Status } from "../../engine/cluster/types.ts";
  * Adds another protocol to a member's process. `startMember` calls the methods in the order in which they stand here.
  */
 export interface Plugin<S> {
-  /** Sentences about its options, for the log. */
+  /** Warnings about the plugin's options, which the member logs at its start. */
   readonly warnings: readonly string[];
-  /** Where it will listen. */
+  /** The addresses on which the plugin will listen. */
   readonly addresses: readonly ListenAddress[];
   readonly bootstrap: BootstrapRules;
   /** Protects the links in place of the cluster key. */
@@ -32,17 +32,17 @@ export interface Plugin<S> {
 export interface AttachedPlugin {
   /** Replaces options of the member's own port. */
   readonly portOptions: Partial<ApiOptions>;
-  /** Its fields in the member's status. */
+  /** The fields that the plugin adds to the member's status. */
   readonly status: Partial<Status>;
-  /** One sentence for each security setting that it cannot use. */
+  /** One sentence for each security setting that the plugin cannot use. */
   readonly problems: readonly string[];
-  /** The member's own port is open, and its state is not restored yet. */
+  /** Called when the member's own port is open, before its state is restored. */
   listen(): Promise<void>;
-  /** The start has succeeded. */
+  /** Called when the member has started successfully. */
   started(): void;
-  /** The member stops, and has handed its leadership over. */
+  /** Called during a graceful shutdown, after the member has handed over its leadership. */
   drain(): void;
-  /** The member has stopped, or its start has failed. */
+  /** Called when the member has stopped, or its start has failed. */
   close(): Promise<void>;
 }
 

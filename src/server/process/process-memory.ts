@@ -26,9 +26,9 @@ export function allowedBytes(constrained: number, total: number): number {
  * Node.js runs with `--expose-gc`, which `restartWith` adds.
  */
 export function collectGarbage(): void {
-  // A member in a worker thread is a guest. The memory of the process belongs to its application.
+  // A member in a worker thread forces no collection, because the process's memory belongs to the application.
   if (!isMainThread) return;
   globalThis.gc?.();
-  // Another thread frees the buffers, and it may be slow. The next collection waits for that.
+  // V8 frees the buffers in a background thread, which may be slow. A second collection waits for that thread.
   globalThis.gc?.({ type: "minor" });
 }

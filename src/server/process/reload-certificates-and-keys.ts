@@ -19,10 +19,13 @@ export function followKeys(keys: KeyRing | null, keyDir: string | undefined, log
   );
 }
 
-/** How often the gate looks for expired tokens. Their times are whole seconds. */
+/** How often the gate looks for expired tokens. Expiry times are whole seconds, so once a second is enough. */
 const TOKEN_CHECK_MS = 1_000;
 
-/** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops the updates. */
+/**
+ * Reloads the gate's TLS certificate, CA and access rules when their files change, and logs each change and each
+ * problem once. Returns a function that stops the updates.
+ */
 export function followAccess(gate: Gate, log: Logger, service: MemberService): () => void {
   let logged = { files: "", problems: [] as readonly string[] };
   const report = (): void => {

@@ -1,9 +1,9 @@
-/** How long a log stays silent about a trouble that it has reported. */
+/** How long repeats of a logged problem are suppressed. */
 const QUIET_MS = 60_000;
-/** Peers choose parts of the topics, so their number needs a bound. */
+/** The most topics that a filter remembers. It needs a bound, because a topic can contain text from a peer. */
 const MAX_TOPICS = 100;
 
-/** Returns a function that says whether a lasting trouble deserves a line in the log now. */
+/** Rate-limits log lines about lasting problems. The returned function says whether to log `topic` now. */
 export function repeatFilter(nowMs: () => number): (topic: string) => boolean {
   const loggedAtMs = new Map<string, number>();
   return (topic) => {

@@ -8,7 +8,7 @@ import type { MemberOptions } from "./options.ts";
 import { RESTART_BACK_OFF, type RestartCause } from "./run.ts";
 import type { RunningMember } from "./start.ts";
 
-/** Trouble after a run of this length is a new event, and begins with the first pause. */
+/** The back-off between restarts is reset once a member has run for this long. */
 const FORGET_MS = 60_000;
 
 export type Reopening = Pick<MemberOptions, "reopens">;
@@ -22,7 +22,10 @@ export interface Host {
   warn(error: unknown): void;
 }
 
-/** Stands in for the process manager of a member inside another program. Resolves once it has stopped for good. */
+/**
+ * Restarts an embedded member after a reset or a disk failure, as a process manager would restart `synod node`.
+ * Resolves once the member has stopped for good.
+ */
 export async function keepRunning(first: RunningMember<MemberService>, host: Host): Promise<void> {
   const signal = host.closing;
   let attempts = 0;

@@ -1,7 +1,7 @@
 import { write } from "node:fs";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
-/** Time for the last line to be written. That write may hang, so nothing waits for it. */
+/** How long `killProcess` allows for its last line. It cannot await that write, because the write may hang. */
 const KILL_DELAY_MS = 100;
 
 /** A node that runs in this process. */
@@ -16,10 +16,13 @@ export interface RunningNode {
   stopTimeoutMs(): number;
 }
 
-/** Each asks the process manager for a restart. They are EX_IOERR and EX_TEMPFAIL of sysexits.h. */
+/** The exit codes that ask the process manager for a restart: EX_IOERR and EX_TEMPFAIL of sysexits.h. */
 export const RESTART_EXIT_CODES = { disk: 74, reset: 75 } as const;
 export type RestartCause = keyof typeof RESTART_EXIT_CODES;
-/** A failed disk can also break the stop. The process is then killed and has no exit code, so it prints this first. */
+/**
+ * Tells the process manager that the disk has failed. The process prints this line before it stops, because the failed
+ * disk can make the stop hang, and a killed process has no exit code.
+ */
 export const DISK_FAILED_LINE = '{"synod":"diskFailed"}\n';
 /** The pauses between starts, where synod itself restarts a member. */
 export const RESTART_BACK_OFF = { firstMs: 250, mostMs: 10_000 };

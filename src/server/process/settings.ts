@@ -22,7 +22,7 @@ export interface Settings extends Place {
   readonly memory: MemoryPlan;
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+/** Validates and parses a member's options. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export async function readSettings(options: Partial<MemberOptions>): Promise<Settings> {
   const place = readPlace(options);
   const timings = checkTimings(options.timings ?? {});
@@ -38,14 +38,14 @@ export async function readSettings(options: Partial<MemberOptions>): Promise<Set
   return { ...place, timings, keys, security, warnings, memory };
 }
 
-/** Returns the memory in bytes. */
+/** Validates `--memory-mib`, and converts it to bytes. */
 function checkMemory(mib: number): number {
   if (mib > MAX_MEMORY_MIB) throw badRequest(`A member can use at most ${MAX_MEMORY_MIB} MiB of memory, not ${mib}.`);
   if (Number.isSafeInteger(mib) && mib >= MIN_MEMORY_MIB) return mib * 1024 * 1024;
   throw badRequest(`A member needs at least ${MIN_MEMORY_MIB} MiB of memory, not ${mib}.`);
 }
 
-/** The bound of a flag. It only catches a wrong unit. */
+/** The largest election timeout that a user can set. The limit only serves to catch a value in the wrong unit. */
 const MAX_ELECTION_TIMEOUT_MS = 60_000;
 /**
  * An election timeout spans at least this many heartbeats, so that one lost or late heartbeat does not depose the

@@ -25,7 +25,7 @@ export async function startStore(
   return startMember(options, STORE, (parts) => new StoreService(parts, options.retention ?? { ms }), plugin);
 }
 
-/** Returns the time in milliseconds. */
+/** Validates `historyMinutes`, and converts it to milliseconds. */
 function checkHistory(minutes: number): number {
   if (Number.isSafeInteger(minutes) && minutes >= 1 && minutes <= MAX_HISTORY_MINUTES) return minutes * 60_000;
   throw badRequest(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);

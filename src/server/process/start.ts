@@ -56,7 +56,10 @@ import type { AttachedPlugin, DirectoryParts, Plugin, PluginHost } from "./plugi
 import type { Cancel } from "../../base/time/clock.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
-/** Enough for peers, probes and administrators. The other file descriptors belong to the application. */
+/**
+ * The connection limit of a member that shares an application's thread. It is enough for peers, probes and
+ * administrators, and leaves the other file descriptors to the application.
+ */
 const MAX_GUEST_CONNECTIONS = 256;
 
 export interface RunningMember<S> {
@@ -91,7 +94,7 @@ export async function startMember<S extends MemberService>(
   const pinned = new PinnedDirectory(new NodeFileSystem(() => limits.report("files")), options.data);
   const fileSystem = options.fileSystem ?? pinned;
   const names = new NameLookup();
-  // Every HTTP call to another member must use this, so that it is as safe as a link.
+  // All HTTP calls to other members must use this `fetch`, which protects them in the same way as the links.
   const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names);
   const disk = new DiskRelay();
   const parts = { options, machine, plugin, settings, output, log, limits, pinned, fileSystem, names, fetch, disk };
@@ -145,7 +148,7 @@ class MemberProcess<S extends MemberService> {
   readonly #plugin: AttachedPlugin | undefined;
   readonly #joining = new AbortController();
   readonly #start: MemberStart;
-  /** Until the member is bootstrapped, it is null or only listens. */
+  /** The transport to the peers. Until the member is bootstrapped, it is null or only listens for former peers. */
   #transport: Transport | null = null;
   readonly #monitors: Cancel[] = [];
   #stopCollecting: () => void = () => {};
@@ -178,7 +181,7 @@ class MemberProcess<S extends MemberService> {
 
   async start(): Promise<RunningMember<S>> {
     const { directory, settings, options } = this.#parts;
-    // A replay makes garbage too.
+    // The memory checks begin before the WAL is replayed, because the replay makes garbage too.
     if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     let url: string;
     try {
@@ -188,7 +191,7 @@ class MemberProcess<S extends MemberService> {
       await this.#plugin?.listen();
       await this.#beginUnlessFenced();
     } catch (error) {
-      // A bootstrap can create the member as soon as the first port is open.
+      // End bootstraps before stopping the member: a request for one can create the member once any port is open.
       await this.#service.endBootstraps();
       await this.#service.member?.stop();
       this.#stopCollecting();
@@ -227,7 +230,7 @@ class MemberProcess<S extends MemberService> {
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
   }
 
-  /** Returns the URL. */
+  /** Opens a port of the member's API, and returns its URL. */
   async #listen(address: ListenAddress): Promise<string> {
     const secure = this.#parts.plugin?.peerTls ? "s" : "";
     return `${"path" in address ? "unix" : "http"}${secure}://${nameOf(await this.#api.listen(address))}`;
@@ -449,7 +452,10 @@ class MemberProcess<S extends MemberService> {
     );
   }
 
-  /** A disk that fails may have taken its mount with it. A restart could then bootstrap an empty cluster. */
+  /**
+   * Asks for a restart after a disk failure, unless the data directory is gone. The failed disk may have been
+   * unmounted, and a restart on the empty mount point could bootstrap an empty cluster.
+   */
   async #restartInPlace(): Promise<void> {
     const lost = await this.#parts.pinned.check().catch(() => null);
     if (this.#stopping !== null) return;

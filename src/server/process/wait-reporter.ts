@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { systemClock } from "../../base/system/system-clock.ts";
 
-/** These two pace the log for its reader: a short wait is normal, and a long one needs a reminder. */
+/** The time until the first warning, and between later ones. A short wait is normal, and a long one needs reminders. */
 const FIRST_WARNING_MS = 10_000;
 const NEXT_WARNING_MS = 60_000;
 

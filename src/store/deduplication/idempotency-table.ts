@@ -21,7 +21,7 @@ import { STORE_RESULTS, type StoreResult } from "../results.ts";
 interface IdempotencyEntry {
   /** Increments with each entry, so it orders the entries by age. */
   readonly ordinal: number;
-  /** The name of its sender. */
+  /** The name of the client that sent the request. */
   readonly owner: string;
   /** The idempotency key, encoded as UTF-8. */
   readonly key: ByteString;
@@ -35,7 +35,10 @@ const RECORD_KIND = 3;
 const EXPIRED_PER_COMMAND = bound("expiredKeysPerCommand", 8);
 /** The approximate size of an entry without its key and its result, in bytes. */
 const ENTRY_BYTES = 224;
-/** Each part counts this much toward a sender's own limit. It includes an entry and a long key. */
+/**
+ * The bytes that each part of a result (see `partsOf`) counts toward its owner's `maxKeptBytes`. The amount covers an
+ * entry with a long key.
+ */
 const CHARGED_BYTES = 512;
 
 /**
@@ -52,7 +55,7 @@ export class IdempotencyTable implements StateTable {
   readonly #byAge: OrderedMap<number, IdempotencyEntry>;
   #oldest: IdempotencyEntry | undefined;
   #nextOrdinal = 0;
-  /** See `partsOf`. */
+  /** The total size of each owner's recorded results, in parts (see `partsOf`). */
   readonly #partsOf = new Shares();
   #bytes = 0;
 
@@ -154,7 +157,10 @@ export class IdempotencyTable implements StateTable {
   }
 }
 
-/** Unauthenticated clients share one set of keys, because a retry can come from another address. */
+/**
+ * The namespace of an owner's idempotency keys. Unauthenticated clients share one, because a retry can come from
+ * another address.
+ */
 function scopeOf(owner: string): string {
   return isAddressFlow(owner) ? "" : owner;
 }

@@ -38,7 +38,8 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
     case "delete":
       return mayWrite(permissions, oneKey(command.key), command.prevRevision !== null);
     case "transaction": {
-      // Thousands of puts can name the same lease, and one check can take thousands of lookups.
+      // Each lease is checked only once, because thousands of puts can name it, and a check can take thousands of
+      // lookups.
       const leases = new Set<LeaseId>();
       return (
         mayTransact(permissions, command.transaction, leases) &&

@@ -1,6 +1,6 @@
 import { LIMITS } from "../../base/limits.ts";
 
-/** Each step doubles the work. The default is etcd's, and takes about 60 ms. */
+/** bcrypt's cost factor. Adding 1 doubles the work. The default is etcd's, with which a hash takes about 60 ms. */
 export const BCRYPT_COST = { min: 4, default: 10, max: LIMITS.bcryptCost.value } as const;
 const BCRYPT_HASH = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
 

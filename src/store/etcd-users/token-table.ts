@@ -11,7 +11,7 @@ import { readName } from "./user-change.ts";
 /** A login. The state holds only the token's hash, so a stolen backup cannot be used to log in. */
 export interface Token extends EtcdPrincipal {
   readonly hash: string;
-  /** In milliseconds since 1970. */
+  /** When the token expires, in milliseconds since 1970. */
   readonly expiresAtMs: number;
 }
 
@@ -19,11 +19,14 @@ export interface Token extends EtcdPrincipal {
 export const MAX_TOKENS = LIMITS.logInTokens.value;
 
 /**
- * Only evictions remove tokens, so every table fills up with time. The eviction of an older token than this is routine,
- * and must raise no alert. It is etcd's default lifetime of a token.
+ * Evicting a token older than this is routine and raises no alert, because only evictions remove tokens, so every table
+ * fills up with time. The value is etcd's default lifetime of a token.
  */
 const ROUTINE_AGE_MS = 300_000;
-/** If no user has more than this, the oldest token of all goes. Otherwise those of former users would stay forever. */
+/**
+ * If no user has more tokens than this, the oldest token of any user is evicted. Otherwise the tokens of former users
+ * would stay forever.
+ */
 const FEW_TOKENS = 100;
 const RECORD_KIND = 10;
 /** The approximate size of a token, in bytes. */
@@ -46,7 +49,7 @@ export class TokenTable implements StateTable {
     return this.size * TOKEN_BYTES;
   }
 
-  /** The token may have expired, and its user may be gone. */
+  /** Looks up a token by its hash. The token may have expired, and its user may have been deleted. */
   get(hash: string): Token | undefined {
     return this.#byHash.get(hash);
   }

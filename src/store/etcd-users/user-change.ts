@@ -45,7 +45,10 @@ const KINDS: readonly UserChange["kind"][] = [
   "requireRoot",
 ];
 
-/** Excludes `logIn`: the number of tokens is bounded, and root must be able to log in to free space. */
+/**
+ * The changes that are refused when space runs out. `logIn` is not among them, because the number of tokens is bounded,
+ * and root must be able to log in to free space.
+ */
 const GROWING: ReadonlySet<string | undefined> = new Set(["addUser", "grantRole", "addRole", "grantPermission"]);
 
 /** Whether this encoded change is rejected when the disk or memory is full. */

@@ -23,7 +23,7 @@ export interface User {
    * stale.
    */
   readonly passwordRevision: number;
-  /** Sorted. */
+  /** The names of the user's roles, sorted. */
   readonly roles: readonly string[];
 }
 

@@ -9,7 +9,7 @@ import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import { continueAfter } from "../../engine/state/new-cluster-numbers.ts";
 
-/** Immutable, so that snapshots can share it. */
+/** A lease. The object is immutable, so that snapshots can share it. */
 export interface Lease {
   readonly id: LeaseId;
   readonly ttlMs: number;
@@ -19,7 +19,10 @@ export interface Lease {
   readonly nonce: number;
   /** The name of the client that granted it. */
   readonly owner: string;
-  /** It comes from an earlier cluster, which may have released its locks later. Only etcd's API can renew it. */
+  /**
+   * Whether the lease came from an earlier cluster, by a restore or a recovery. That cluster may have released the
+   * lease's locks afterward, so only etcd's API can renew it.
+   */
   readonly inherited: boolean;
   /** A put with a TTL created the lease, so it also ends when no key has it. Other leases outlive their keys. */
   readonly implicit: boolean;
@@ -55,7 +58,10 @@ const newIndex = (): LeaseIndex => ({ byExpiry: orderedMap(byExpiry), counts: ne
 export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
-  /** The two kinds are counted and ended separately, so that a cache of keys with TTLs cannot cost or delay a lock. */
+  /**
+   * Explicit and implicit leases are counted and ended separately, so that a cache of keys with TTLs cannot use up the
+   * limit for locks, or delay their expiry.
+   */
   readonly #kinds = { explicit: newIndex(), implicit: newIndex() };
   #issuedIds = 0;
 

@@ -12,27 +12,37 @@ export interface HistoryOptions {
   readonly retention?: Retention | undefined;
   /** The space for this member's WAL and snapshots. Default: no limit. */
   readonly disk?: { readonly usableBytes: number } | undefined;
-  /** This member has compacted to `revision`, although the retention asks for more. */
+  /** Called when a lack of space made this member compact to `revision`, which the retention would have kept. */
   readonly retentionCut?: (revision: number, lack: "memory" | "disk space") => void;
 }
 
-/** A disk must hold two snapshots and the log. Each snapshot has all history, so a state may take only this share. */
+/**
+ * The share of the disk that the state may take. The disk must hold the WAL and two snapshots, and each snapshot
+ * includes all history.
+ */
 const DISK_SHARE = 1 / 3;
 
-// These are shares of the smallest quota. Except for `TIGHT_SHARE`, the disk's share takes its place if that is less.
-/** Old history goes once the state takes this much. The rest is for bursts, and for writes during a snapshot. */
+// The following are shares of the smallest memory quota among the members. If `DISK_SHARE` of the disk is less than
+// that quota, all but `TIGHT_SHARE` are shares of that space instead.
+/**
+ * Once the state takes this share, old history is compacted early. The rest is room for bursts, and for writes during a
+ * snapshot.
+ */
 const ROOMY_SHARE = 0.8;
-/** This much history stays even then. */
+/** History may keep this share even if the state is above `ROOMY_SHARE`. */
 const MIN_HISTORY_SHARE = 0.1;
-/** Once the state takes this much, any history goes. */
+/** Once the state takes this share, even the newest history is compacted. */
 export const TIGHT_SHARE = 0.95;
 /** A compaction frees this much more than it must, so that not every write needs one. */
 const STEP_SHARE = 0.02;
 
-/** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
+/**
+ * How often a retention by revisions is applied. etcd uses this interval, so its clients expect that a burst of writes
+ * does not end their watches at once.
+ */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
 
-/** How many times the keeper samples the revision per retention period. */
+/** How many times the compactor samples the revision per retention period. */
 const NOTES = 10;
 
 /**
@@ -102,7 +112,7 @@ export class Compactor {
     return oldest !== undefined && nowMs - oldest.atMs >= keepMs ? oldest.revision : 0;
   }
 
-  /** The same for a number of revisions. */
+  /** The revision before which history has expired, if the last `revisions` revisions are to be kept. */
   #beyond(revisions: number): number {
     const atMs = this.#clock.nowMs();
     this.#counted ??= { atMs, revision: 0 };
@@ -121,7 +131,7 @@ export class Compactor {
     const lastToFree = (excess: number): number =>
       history.revisionReaching(compactRevision, Math.min(readable, excess + STEP_SHARE * budget));
 
-    // `HistoryHolds` frees what only readers hold, so they cost no retention.
+    // History that only readers hold does not count: `HistoryHolds` frees it, so readers never shorten the retention.
     const urgent = own.usedBytes - history.bytesBetween(heldRevision, compactRevision) - TIGHT_SHARE * quota;
     if (urgent >= 0) return Math.min(revision, lastToFree(urgent) + 1);
 

@@ -4,7 +4,7 @@ import type { StoreState } from "../store-state.ts";
 import { TIGHT_SHARE } from "./auto-compaction.ts";
 import type { WatchHub } from "./watches/watch-hub.ts";
 
-/** However full a state is, it may grow by this share of the quota before a reader is overtaken. */
+/** However full the state is, it may grow by this share of the quota before a slow reader loses its history. */
 const GRACE_SHARE = 0.05;
 
 /**
@@ -36,7 +36,7 @@ export class HistoryHolds {
     return () => void this.#responses.delete(hold);
   }
 
-  /** Holds everything if there are readers. The next tick finds out what they need. */
+  /** Holds all history if there are readers. The next `tick` narrows the hold to the revisions that they need. */
   beforeCompaction(): void {
     this.#member.state.history.holdFrom(this.#watches.size + this.#responses.size > 0 ? 0 : Infinity);
   }
@@ -68,7 +68,8 @@ export class HistoryHolds {
     const excess = usedBytes - Math.max(TIGHT_SHARE * quotaBytes, this.#lowestBytes + grace);
     if (excess <= 0 || freeing) return 0;
     const revision = state.history.revisionReaching(state.heldRevision, excess) + 1;
-    // To overtake the live scan would end all watches, even the idle ones. So it gets more room.
+    // Freeing history that the live scan has not read would end all watches, even idle ones. So it gets twice the
+    // grace.
     return excess < grace ? Math.min(revision, this.#watches.liveRevision) : revision;
   }
 }

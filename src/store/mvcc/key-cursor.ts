@@ -35,7 +35,8 @@ export class KeyCursor {
         place.index += 1;
         if (!existing || entry < ABSENT) return (entry & ~ABSENT) >>> 0;
       }
-      // Any number of leaves with only deleted keys may follow an empty one.
+      // After a leaf with only deleted keys, jump to the next leaf with an existing key, because many more may be
+      // empty.
       const next =
         existing && place.existing === 0 && place.end !== null ? this.#tree.nextFilledLeaf(place.end) : place.end;
       if (next === null) return 0;

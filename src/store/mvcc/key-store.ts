@@ -84,9 +84,14 @@ export class KeyStore implements StateTable {
   readonly recordKind = VERSION_RECORD;
   readonly #versions: Versions;
   readonly #tree: KeyTree;
-  /** Those of synod's own keys that exist. With it, a count that leaves them out needs no scan. */
+  /**
+   * An index of synod's own keys that exist, such as those of locks. A count that leaves them out then needs no scan.
+   */
   readonly #ownKeys: KeyTree;
-  /** The keys of `#tree` that have had a lease. Here a key exists while it has one, so a lock's read passes no data. */
+  /**
+   * An index of the keys that have had a lease. A key counts as existing here only while it has one, so that a read
+   * with `leasedOnly`, as for a lock, visits no other keys.
+   */
   readonly #leased: KeyTree;
   readonly #history: History;
   readonly #hints: KeyHints;
@@ -131,7 +136,7 @@ export class KeyStore implements StateTable {
     return this.#history.compactRevision;
   }
 
-  /** With this, a member decides how much history it keeps, and what a read of it costs. */
+  /** The part of `History` with which a member decides how much history to keep, and what a read of the past costs. */
   get history(): Pick<History, "heldRevision" | "holdFrom" | "bytesBetween" | "revisionReaching" | "changesToPass"> {
     return this.#history;
   }
@@ -141,7 +146,10 @@ export class KeyStore implements StateTable {
     return this.#size;
   }
 
-  /** Fewer than `KEYS_PER_STEP` if there are long keys. It can differ between members, so no result depends on it. */
+  /**
+   * How many keys one step handles: `KEYS_PER_STEP`, or fewer if there are long keys. The number can differ between
+   * members, so no result may depend on it.
+   */
   get keysPerStep(): number {
     return Math.ceil(KEYS_PER_STEP.value / weightOfKey(this.#longestKey));
   }
@@ -229,7 +237,7 @@ export class KeyStore implements StateTable {
     return leasedOnly ? this.#leased : this.#tree;
   }
 
-  /** `at` is the address of a record within the range's bounds, or 0. */
+  /** Whether a read of the range returns the record at `at`, which is an address within the range's bounds, or 0. */
   #shows({ leasedOnly }: ReadRange, at: number): boolean {
     return leasedOnly ? this.#versions.isLeased(at) : at !== 0;
   }

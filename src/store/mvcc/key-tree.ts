@@ -75,7 +75,7 @@ export class KeyTree {
   #upper: Uint8Array | null = null;
   /** Whether the cached path and bounds are still valid for the leaf. */
   #isCurrent = false;
-  /** See `#slotOf`. */
+  /** How many leading bytes the searched key shares with the closest lower and upper bound; see `#slotOf`. */
   #lowMatch = 0;
   #highMatch = 0;
 

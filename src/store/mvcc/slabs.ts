@@ -43,7 +43,7 @@ export class Slabs {
   #allocatedWords = 0;
   #heldWords = 0;
 
-  /** Both numbers are powers of two. */
+  /** `slabWords` and `addresses` must be powers of two. */
   constructor(slabWords = SLAB_WORDS, addresses = ADDRESSES) {
     this.#maxSlabs = addresses / slabWords;
     this.slabWords = slabWords;

@@ -171,7 +171,7 @@ export class Versions implements KeyNames {
     return this.isDetailed(at) ? this.#detail(at, VERSION) : 1;
   }
 
-  /** False for the address 0, and for a deletion. */
+  /** Whether the version at this address has a lease. False for the address 0, and for a deletion. */
   isLeased(at: number): boolean {
     return at !== 0 && (this.#word(at, FLAGS) & LEASED) !== 0;
   }
@@ -192,7 +192,7 @@ export class Versions implements KeyNames {
     return this.#bytes(at).subarray(start, start + this.keyLength(at));
   }
 
-  /** Whether the key is one of synod's own. Every new key passes here, so other keys need no view. */
+  /** Whether the key is one of synod's own. This runs for every new key, so it allocates no view for ordinary keys. */
   hasOwnKey(at: number): boolean {
     const end = ((at & this.#mask) + HEADER) * 4 + this.keyLength(at);
     return suffixEndsAt(this.#bytes(at), end) && isOwnKey(this.key(at));

@@ -14,7 +14,7 @@ export interface ByteQuota {
  * its result never depends on the rules that one member has loaded.
  */
 export interface Owner extends Sender {
-  /** Null means no limit of its own. */
+  /** The most leases that the owner may have. Null if its access rules set no limit. */
   readonly maxLeases: number | null;
   readonly quotas: readonly ByteQuota[];
 }
@@ -56,7 +56,7 @@ export function ownerOf(bytes: Uint8Array): Owner {
   const [name, confined, leases] = [reader.text(), reader.boolean(), reader.u53()];
   const quotas = reader.list(MIN_QUOTA_BYTES, () => ({ prefix: reader.bytes(), maxBytes: reader.u53() }));
   reader.end();
-  // Kept results take the same memory as keys, so they must not be a way around a quota.
+  // Results that are kept for retries take memory as keys do, so the owner's quotas limit them too.
   const allowed = quotas.reduce((sum, { maxBytes }) => sum + maxBytes, 0);
   const maxKeptBytes = quotas.length === 0 ? undefined : Math.max(allowed, LIMITS.keptBytes.value);
   return { name, confined, maxLeases: leases === 0 ? null : leases - 1, quotas, maxKeptBytes };

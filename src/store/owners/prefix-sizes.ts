@@ -5,7 +5,7 @@ import type { Steps } from "../steps.ts";
 import type { KeyStore } from "../mvcc/key-store.ts";
 import type { ByteQuota } from "./owner.ts";
 
-/** Beyond this many prefixes, all are forgotten. That drops the prefixes of rules that no longer exist. */
+/** The cache of sizes is cleared beyond this many prefixes. That drops the prefixes of rules that no longer exist. */
 const MAX_PREFIXES = 4_096;
 
 /** A key that is written, and the length of its new value; null if it is deleted. */

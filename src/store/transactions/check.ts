@@ -6,9 +6,9 @@ import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
-/** Checking a transaction must not hold up the event loop (rule 26, bounded work). */
+/** Limits on a transaction's size, so that checking it cannot hold up the event loop (rule 26, bounded work). */
 export interface TransactionLimits {
-  /** The compares, and the steps of a branch. A nested transaction may use only what its parents have not used. */
+  /** The most compares, and the most steps in a branch. A nested transaction gets only what its parents left unused. */
   readonly branchSteps: number;
   /** These count all branches together, including those of nested transactions. */
   readonly totalSteps: number;

@@ -33,7 +33,10 @@ function* holdsForRange(keys: Keyspace, compare: Compare): Steps<boolean> {
   }
 }
 
-/** An inherited lock keeps others out, but proves nothing: the earlier cluster may have given it to a later holder. */
+/**
+ * Like `holdsFor`, but a fencing token never matches if the key's lease is inherited. Such a lock keeps others out but
+ * proves nothing, because the earlier cluster may have given it to a later holder.
+ */
 function holdsIn({ leases }: Keyspace, compare: Compare, record: KeyRecord | null): boolean {
   if (compare.target === "fencingToken" && leases.get(record?.lease ?? NO_LEASE)?.inherited === true) return false;
   return holdsFor(compare, record);

@@ -55,10 +55,11 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   };
   const ofRange = (query: RangeQuery): number => {
     const { start, end, revision, order, filter, only } = query;
-    // Any other read ends when the answer is full.
+    // A read of the past, a sort or a filter may visit the whole range. Any other read ends when the answer is full.
     const readsAll = revision !== 0 || (only !== "count" && (order !== undefined || filter !== undefined));
     if (isOneKey(query) || !readsAll) return only === "count" ? 0 : ofSkipped(query);
-    // Any key may have had a lease in the past. And a put can give a lease to a large value, just before a sort.
+    // These two reads are charged for the whole range, even with `leasedOnly`: any key may have had a lease in the
+    // past, and a put can give a lease to a large value just before a sort by value.
     const range = revision === 0 && order?.by !== "value" ? query : { start, end };
     const keys =
       keysIn(range) + (revision === 0 ? 0 : Math.floor(store.history.changesToPass(revision) / CHANGES_PER_KEY));

@@ -33,7 +33,7 @@ const HAS_VALUE = 1;
 const HAS_LEASE = 2;
 const RETURN_PREVIOUS = 4;
 const HAS_TTL = 8;
-/** This bit joins the target and relation of a compare, and the `returnPrevious` of a delete. */
+/** The flag for `dataOnly`. It shares a byte with a compare's target and relation, or a delete's `returnPrevious`. */
 const DATA_ONLY = 128;
 
 /** The maximum nesting depth, so that malicious input cannot overflow the stack. */

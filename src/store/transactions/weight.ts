@@ -77,7 +77,7 @@ function ofStep(store: KeyStore, step: Operation): number {
   return rangeBytes(store, step.type === "put" ? oneKey(step.key) : step, 0);
 }
 
-/** A `limit` of 0 means none. */
+/** Estimates the size of the first `limit` records of a range. A `limit` of 0 means no limit. */
 function rangeBytes(store: KeyStore, range: KeyRange, limit: number): number {
   if (isOneKey(range)) return store.get(range.start)?.value.length ?? 0;
   const { items } = store.page({ start: range.start, end: range.end, revision: 0, limit: SAMPLE });

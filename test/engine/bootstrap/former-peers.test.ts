@@ -41,7 +41,7 @@ it.each<[boolean, string, Case]>([
   [false, "its predecessor calls", { from: after(OLD) }],
   [false, "an earlier ancestor calls", { from: after(OTHER, after(OLD)) }],
   [false, "it was imported", { from: { how: "imported", revision: 1 } }],
-])("a lone initial member stops (%s) if %s", (stops, _when, { call: changes, members, ageMs = 0, ...from }) => {
+])("a single-member cluster stops (%s) if %s", (stops, _when, { call: changes, members, ageMs = 0, ...from }) => {
   const record = newBootstrapRecord({ cluster: OWN, voters: [SELF], nowMs: 0, ...from });
   const call = { ...CALL, ...changes };
   const configuration = { ...record.configuration, ...members };

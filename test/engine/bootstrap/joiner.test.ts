@@ -187,7 +187,7 @@ it.each([
 });
 
 it.each([true, false])(
-  "a call stops an old lone initial member before it begins only if it was stopped before: %s",
+  "a call stops an old single-member cluster before it begins only if it was stopped before: %s",
   async (was) => {
     const record = newBootstrapRecord({ cluster: "a".repeat(32), voters: [memberInfo(1)], nowMs: 0 });
     let stops = false;

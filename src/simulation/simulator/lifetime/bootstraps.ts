@@ -56,7 +56,7 @@ export class Bootstraps {
       if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) fleet.loseDisk(host, "is emptied by hand");
     if (first === null) fleet.current = null;
     else fleet.lost.clear();
-    // No peer remembers a lone initial member now, so only its flags can keep it from bootstrapping another cluster.
+    // No peer remembers a single-member cluster now, so only its flags can keep it from bootstrapping another cluster.
     const initialMember = fleet.hosts[0] as Host;
     if (initialMember.flags.peers.length < fleet.hosts.length)
       initialMember.flags = { ...initialMember.flags, existing: first !== null };

@@ -159,7 +159,7 @@ export class Fleet implements Surroundings {
 
   /**
    * Called when a bootstrap record has reached a disk. Fails the run if it begins an empty cluster beside an existing
-   * one, unless the host is a lone initial member that no former peer reaches.
+   * one, unless the host is a single-member cluster that no former peer reaches.
    */
   written(host: Host, record: BootstrapRecord): void {
     const others = this.hosts.filter(({ onDisk }) => onDisk !== null && onDisk.cluster !== record.cluster);

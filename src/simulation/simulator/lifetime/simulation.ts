@@ -109,7 +109,7 @@ async function bootstrapTogether(fleet: Fleet, peers: readonly Peer[]): Promise<
 /** As with kubeadm, the first member lists only itself, and the others are added. */
 function bootstrapAlone(fleet: Fleet, peers: readonly Peer[]): void {
   const asEtcd = fleet.world.random.chance(0.5);
-  fleet.tell(`a lone initial member grows to ${peers.length} members, as synod ${asEtcd ? "etcd" : "node"}`);
+  fleet.tell(`a single-member cluster grows to ${peers.length} members, as synod ${asEtcd ? "etcd" : "node"}`);
   for (const [index, peer] of peers.entries())
     fleet.install({
       ...peer,

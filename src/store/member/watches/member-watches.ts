@@ -52,7 +52,10 @@ export class MemberWatches extends WatchHub {
     return this.#firstChosen !== null && this.#member.appliedSlot >= this.#firstChosen;
   }
 
-  /** Also runs every second. Otherwise the first watch would set the target, and fail on a busy follower. */
+  /**
+   * Sets the slot that this member must reach before it serves watches. It also runs every second. Otherwise the first
+   * watch would set that slot, and be refused by a busy follower, which is always slightly behind.
+   */
   noteFirstContact(): void {
     const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#member.core.status();
     if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen ??= knownChosenThrough;

@@ -3,7 +3,7 @@ import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../.
 interface Node<T> {
   readonly value: T;
   readonly start: Uint8Array;
-  /** Orders the ranges of one start, so that a search finds each of them directly. */
+  /** Breaks ties between ranges with the same `start`, so that a search finds each of them directly. */
   readonly serial: number;
   /** The first key after the range; null if the range has no end. */
   readonly end: Uint8Array | null;

@@ -147,7 +147,8 @@ export class Scan {
         continue;
       } else return true;
       if (limit.isUpAfter(MOVE_WORK)) {
-        // Otherwise the watchers of quiet ranges would get nothing for as long as the scan is behind.
+        // Send what was collected so far. Otherwise watchers of quiet ranges would get nothing while the scan is
+        // behind.
         this.#sending = this.#send(this.#unsent);
         break;
       }
@@ -160,7 +161,7 @@ export class Scan {
     if (this.#unsent.size === 0) this.#sending ??= this.#sendProgress({ next: this.position, changes: [] });
   }
 
-  /** Returns false if time ran out first. */
+  /** Sends the batches that are due. Returns false if time ran out first. */
   #sendDue(limit: TimeLimit): boolean {
     while (this.#sending !== null) {
       const step = this.#sending.next();
@@ -194,7 +195,7 @@ export class Scan {
     return group;
   }
 
-  /** Returns false if it ended before `stop`, because time ran out or a full batch is due. */
+  /** Reads changes up to `stop`. Returns false if it ended earlier, because time ran out or a full batch is due. */
   #read(source: ChangeSource, stop: HistoryPosition, limit: TimeLimit): boolean {
     if (this.#groups.size === 0) {
       this.#revision = stop.revision;
@@ -274,7 +275,10 @@ function isFull(group: Group, change: Change): boolean {
   return group.bytes >= SPLIT_BYTES.value || group.changes.at(-1)?.revision !== change.revision;
 }
 
-/** Two bytes in each character. V8 gives all strings of the same length one hash if they exceed 16,383 characters. */
+/**
+ * Turns bytes into a string for a Map key, with two bytes in each character. The string must be short, because V8
+ * hashes a string of more than 16,383 characters only by its length.
+ */
 function packed(bytes: Uint8Array): string {
   const pairs: number[] = [];
   for (let at = 0; at < bytes.length; at += 2) pairs.push(((bytes[at] as number) << 8) | (bytes[at + 1] ?? 0));

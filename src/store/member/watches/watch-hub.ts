@@ -30,10 +30,12 @@ const CROWD = bound("watcherCrowd", 16);
  * takes less than a tenth of the member's time.
  */
 const PROGRESS_MS_PER_WATCHER = 10;
-/** The ceiling of that interval. */
+/** The longest interval between progress notifications. */
 const MAX_PROGRESS_MS = 1_000;
 const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
-/** A reader that takes nothing for this long no longer holds compacted history. Clients give up a silent link sooner. */
+/**
+ * A reader that takes nothing for this long no longer holds compacted history. Clients give up a silent link sooner.
+ */
 const STUCK_MS = 60_000;
 
 /**
@@ -154,7 +156,7 @@ export class WatchHub {
     for (const watcher of watchers) yield this.#end(watcher, error, watchers);
   }
 
-  /** Returns false if time ran out first. */
+  /** Continues the unfinished work in `#chores`. Returns false if time ran out first. */
   #doChores(limit: TimeLimit): boolean {
     for (let chore = this.#chores[0]; chore !== undefined; chore = this.#chores[0]) {
       if (chore.next().done === true) this.#chores.shift();
@@ -258,12 +260,18 @@ export class WatchHub {
     if (this.#history !== null || this.#behind.size > 0 || this.#chores.length > 0) this.#schedule();
   }
 
-  /** A scan goes on until it has sent what it read first. Otherwise it could end before it has achieved anything. */
+  /**
+   * Whether a scan of the history has used up its time. It always gets to send once, because otherwise it could be
+   * replaced before any watcher has advanced.
+   */
   #isPastShare(scan: Scan): boolean {
     return scan.hasSent && this.#deps.nowMs() >= this.#historyUntilMs;
   }
 
-  /** Returns null if nobody is left to serve, or if ending the watchers whose history is gone took all the time. */
+  /**
+   * Starts a scan for watchers that are behind. Returns null if none is left, or if time ran out while ending the
+   * watchers whose history is gone.
+   */
   #startHistory(limit: TimeLimit): Scan | null {
     for (;;) {
       const first = this.#behind.size > CROWD.value && !this.#wasCutShort ? this.#behind.first() : this.#behind.oldest;

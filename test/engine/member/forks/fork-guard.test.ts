@@ -178,7 +178,7 @@ describe("a copy from before the cluster grew has a quorum of its own", () => {
     return { cluster, hosts: cluster.hosts as [Host, Host, Host, Host, Host] };
   }
 
-  it.each([0, 5_000])("a lone initial member gives way, when the others start %i ms apart", async (apartMs) => {
+  it.each([0, 5_000])("a single-member cluster gives way, when the others start %i ms apart", async (apartMs) => {
     const { cluster, hosts } = await grown(1);
     const [a, b, c] = hosts;
     await b.start();
