@@ -20,6 +20,7 @@ import { checkKeyspace } from "./snapshot-validation.ts";
 import { growsState } from "./commands-that-grow.ts";
 import { type ByteString, byteStringOf } from "./key.ts";
 import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
+import { endExpiredLeases } from "./leases/lease-expiry.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
@@ -50,12 +51,6 @@ import { type ArchiveTable, watermarkOf } from "./archive-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
-/**
- * Expired leases end at this rate of log time, however often the leader advances it. Otherwise a cache whose keys all
- * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
- */
-const EXPIRED_LEASES_PER_MS = 10;
-const EXPIRED_LEASES_PER_COMMAND = 10_000;
 
 /** The store as a machine on the engine. All members of a cluster need the same limits. */
 export function storeMachine(limits = DEFAULT_STATE_LIMITS): StateMachine<StoreState, StoreResult> {
@@ -416,17 +411,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** Ends the leases that have expired. */
   protected override timeAdvanced(elapsedMs: number): Steps<void> | null {
-    const most = Math.min(EXPIRED_LEASES_PER_MS * Math.max(1, elapsedMs), EXPIRED_LEASES_PER_COMMAND);
-    return this.#tables.leases.firstExpired(this.logTimeMs) && this.#changeKeys(this.#endExpiredLeases(most));
-  }
-
-  *#endExpiredLeases(most: number): Steps<void> {
-    for (let count = 0; count < most && this.revision < this.#lastRevision; count++) {
-      const lease = this.#tables.leases.firstExpired(this.logTimeMs);
-      if (lease === null) return;
-      yield* this.#keys.end(lease.id);
-      yield;
-    }
+    if (this.#tables.leases.firstExpired(this.logTimeMs) === null) return null;
+    return this.#changeKeys(endExpiredLeases(this.#keys, this.logTimeMs, elapsedMs, this.#lastRevision));
   }
 
   #grantLease(command: Uint8Array): StoreResult {
