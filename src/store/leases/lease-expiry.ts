@@ -12,7 +12,12 @@ const EXPIRED_LEASES_PER_COMMAND = 10_000;
  * Ends the leases that have expired by `logTimeMs`, and deletes their keys. `elapsedMs` is how far log time has just
  * advanced. It stops early at `lastRevision`, the target of a point-in-time restore.
  */
-export function* endExpiredLeases(keys: Keyspace, logTimeMs: number, elapsedMs: number, lastRevision: number): Steps<void> {
+export function* endExpiredLeases(
+  keys: Keyspace,
+  logTimeMs: number,
+  elapsedMs: number,
+  lastRevision: number,
+): Steps<void> {
   const most = Math.min(EXPIRED_LEASES_PER_MS * Math.max(1, elapsedMs), EXPIRED_LEASES_PER_COMMAND);
   for (let count = 0; count < most && keys.store.revision < lastRevision; count++) {
     const lease = keys.leases.firstExpired(logTimeMs);

@@ -150,14 +150,14 @@ it("a start without a wrong read repeats no read to check it", async () => {
     {
       "bootstrap.json": 1,
       "identity.json": 2,
+      "progress.json": 1,
+      "restoring.json": 1,
+      "snapshots/3.snap": 3,
       "wal/0000000002.wal": 3,
       "wal/0000000003.wal": 3,
       "wal/0000000004.wal": 3,
       "wal/0000000005.wal": 2,
       "wal/reserve": 1,
-      "progress.json": 1,
-      "restoring.json": 1,
-      "snapshots/3.snap": 3,
     }
   `);
 });
