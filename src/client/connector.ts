@@ -237,8 +237,9 @@ export class Connector {
   }
 
   /**
-   * If the token worked before, its renewal may just be late. A proxy that worked before may soon be fixed. Watches and
-   * locks ride this out like any other outage.
+   * Counts a denial of access, and reports repeated ones. Once the client has been admitted, a refused token or upgrade
+   * counts as an outage instead, which watches and locks survive: the token's renewal may just be late, and a proxy may
+   * soon be fixed.
    */
   #denied(error: SynodError): void {
     if (this.#wasAdmitted && ["SYNOD_ERR_UNAUTHENTICATED", "SYNOD_ERR_NO_UPGRADE"].includes(error.code)) return;
