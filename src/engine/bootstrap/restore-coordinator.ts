@@ -50,12 +50,12 @@ export class RestoreCoordinator {
    * The addresses that the start command lists, but the restore did not. Their members may be gone for good, or may
    * have restored a cluster of their own.
    */
-  readonly #bystanders: readonly string[];
+  readonly #unrestoredPeers: readonly string[];
   /**
    * The peers that serve another restored cluster and so block this member's start, by address. One that stops
    * responding still counts, because it may only be restarting.
    */
-  readonly #twins = new Map<string, Report>();
+  readonly #conflictingPeers = new Map<string, Report>();
   #releasedAtMs: number | undefined;
   #done = false;
 
@@ -63,13 +63,13 @@ export class RestoreCoordinator {
     this.#parts = parts;
     const { note, record, listed } = parts;
     this.#others = note.peers.filter(({ name }) => name !== record.configuration.voters[0]?.name);
-    this.#bystanders = listed.filter((address) => !note.peers.some((peer) => peer.address === address));
+    this.#unrestoredPeers = listed.filter((address) => !note.peers.some((peer) => peer.address === address));
     this.#releasedAtMs = parts.wasStopped === true ? undefined : note.releasedAtMs;
   }
 
   /** Whether the member must not start yet, because an earlier restore may be serving on the listed members. */
   get holds(): boolean {
-    return this.#releasedAtMs === undefined && this.#others.length + this.#bystanders.length > 0;
+    return this.#releasedAtMs === undefined && this.#others.length + this.#unrestoredPeers.length > 0;
   }
 
   /** Null once the member runs, and has nobody left to add. */
@@ -97,7 +97,7 @@ export class RestoreCoordinator {
 
   async #round(): Promise<string | null> {
     if (this.holds) return this.#release(this.#parts.begin);
-    if (this.#others.length === 0) return this.#watchBystanders();
+    if (this.#others.length === 0) return this.#watchUnrestoredPeers();
     const list = await this.#parts.membership.members();
     if (list.pending !== false) return "It needs a leader that has completed the last change of members.";
     const lacking = this.#others.filter(
@@ -139,18 +139,18 @@ export class RestoreCoordinator {
     const releasedAtMs = this.#parts.wallMs();
     await this.#parts.save({ ...note, releasedAtMs });
     await begin();
-    this.#twins.clear();
+    this.#conflictingPeers.clear();
     this.#releasedAtMs = releasedAtMs;
     return null;
   }
 
   /**
-   * Keeps checking `#bystanders`, because one that was unreachable may have restored a cluster too. As in
+   * Keeps checking `#unrestoredPeers`, because one that was unreachable may have restored a cluster too. As in
    * `reasonToStop`, this member stops only while its cluster is new and has no other member.
    */
-  async #watchBystanders(): Promise<null> {
+  async #watchUnrestoredPeers(): Promise<null> {
     const isYoung = isInMismatchWindow(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
-    if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
+    if (this.#unrestoredPeers.length === 0 || !isYoung) return this.#finish();
     const rival = (await this.#findUnlisted()).find((report) => this.#isTwin(report));
     const { members, removed, pending } = await this.#parts.membership.members();
     if (members.length + removed.length > 1) return this.#finish();
@@ -159,18 +159,18 @@ export class RestoreCoordinator {
     return null;
   }
 
-  /** The bystanders that run in another cluster, under any name. */
+  /** The unrestored peers that run in another cluster, under any name. */
   async #findUnlisted(): Promise<Report[]> {
     const { record } = this.#parts;
-    const reports = await Promise.all(this.#bystanders.map((address) => this.#askBystander(address)));
+    const reports = await Promise.all(this.#unrestoredPeers.map((address) => this.#askUnrestoredPeer(address)));
     return reports
       .filter((report) => report !== undefined)
       .filter(({ cluster, fence }) => fence === null && cluster !== null && cluster !== record.cluster);
   }
 
-  async #askBystander(address: string): Promise<Report | undefined> {
-    const report = await this.#parts.ask(address).catch(() => this.#twins.get(address));
-    if (this.holds && report !== undefined && this.#isTwin(report)) this.#twins.set(address, report);
+  async #askUnrestoredPeer(address: string): Promise<Report | undefined> {
+    const report = await this.#parts.ask(address).catch(() => this.#conflictingPeers.get(address));
+    if (this.holds && report !== undefined && this.#isTwin(report)) this.#conflictingPeers.set(address, report);
     return report;
   }
 

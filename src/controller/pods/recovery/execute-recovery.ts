@@ -92,12 +92,12 @@ async function rebind(
 ): Promise<void> {
   const { dataSource: _source, dataSourceRef: _ref, ...spec } = claim.spec ?? {};
   const metadata = { name, namespace, ...keptMetadata(target.name) };
-  const keeper = await client.apply<V1PersistentVolumeClaim>({
+  const newClaim = await client.apply<V1PersistentVolumeClaim>({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
     metadata,
     spec,
   });
-  const claimRef = { name, uid: keeper.metadata?.uid, resourceVersion: null };
+  const claimRef = { name, uid: newClaim.metadata?.uid, resourceVersion: null };
   await client.patch({ kind: "PersistentVolume", name: spec.volumeName }, { spec: { claimRef } });
 }

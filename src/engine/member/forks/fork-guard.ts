@@ -37,7 +37,7 @@ interface Link {
 }
 
 /** A peer with a forked log. */
-interface Dissenter {
+interface ForkedPeer {
   readonly name: string;
   readonly slot: Slot;
   raising: boolean;
@@ -56,7 +56,7 @@ export class ForkGuard {
   readonly #deps: ForkGuardDeps;
   readonly #links = new Map<MemberId, Link>();
   /** The peers with a forked log. An entry stays after its link closes, until the log has an alarm about the peer. */
-  readonly #dissenters = new Map<MemberId, Dissenter>();
+  readonly #forkedPeers = new Map<MemberId, ForkedPeer>();
   readonly #recordsAtStart: number;
   #boots: readonly Boot[];
   #reportedEpoch: Epoch | undefined;
@@ -104,7 +104,7 @@ export class ForkGuard {
     const proof = findRollback(this.#boot, [...this.#boots, ...report.boots]);
     if (proof !== null) return this.#fenceAsCopy(proof, report);
     this.#remember(report.boots);
-    this.#dissenters.delete(peer);
+    this.#forkedPeers.delete(peer);
     // Pass a new peer's boots on to all peers at once. They may prove that a third member was rolled back, and that
     // member must learn it before it votes again.
     if (isFirst) this.report();
@@ -178,7 +178,7 @@ export class ForkGuard {
 
   #separate(peer: MemberId, link: Link, name: string, slot: Slot): void {
     link.differsAt = slot;
-    if (this.#dissenters.size < LIMITS.alarms.value) this.#dissenters.set(peer, { name, slot, raising: false });
+    if (this.#forkedPeers.size < LIMITS.alarms.value) this.#forkedPeers.set(peer, { name, slot, raising: false });
     const message = `The logs of this member and ${name} differ at slot ${slot}. See: synod fork --help`;
     this.#context.parts.observer.warning(message, new SynodError("SYNOD_ERR_FORKED", message));
     this.#deps.close(peer);
@@ -215,9 +215,9 @@ export class ForkGuard {
   #settle(): void {
     if (this.#isOut) return;
     const { core, peers, self, status } = this.#context;
-    for (const [peer, dissenter] of this.#dissenters) {
-      if (!this.#hasAlarm(peer)) this.#raise(peer, dissenter);
-      else if (!this.#links.has(peer)) this.#dissenters.delete(peer);
+    for (const [peer, forked] of this.#forkedPeers) {
+      if (!this.#hasAlarm(peer)) this.#raise(peer, forked);
+      else if (!this.#links.has(peer)) this.#forkedPeers.delete(peer);
     }
     const isForked =
       this.#unalarmed.length > 0 && !isQuorum(core.configuration, (voter) => voter === self || peers.has(voter));
@@ -229,14 +229,14 @@ export class ForkGuard {
    * Proposes a fork alarm once a quorum agrees with this member. A voter counts only after it has passed the slot of
    * the fork, because a lagging voter agrees with both sides.
    */
-  #raise(id: MemberId, dissenter: Dissenter): void {
+  #raise(id: MemberId, forked: ForkedPeer): void {
     const { core, peers, self } = this.#context;
     const confirms = (voter: MemberId): boolean =>
-      voter === self || (peers.has(voter) && (this.#links.get(voter)?.hashes.sameAt ?? 0) >= dissenter.slot);
-    if (dissenter.raising || !isQuorum(core.configuration, confirms)) return;
-    dissenter.raising = true;
-    const alarm = encodeEngineCommand({ type: "setForkAlarm", fork: { id, name: dissenter.name }, raised: true });
-    this.#writes.enqueue(alarm, () => (dissenter.raising = false), null);
+      voter === self || (peers.has(voter) && (this.#links.get(voter)?.hashes.sameAt ?? 0) >= forked.slot);
+    if (forked.raising || !isQuorum(core.configuration, confirms)) return;
+    forked.raising = true;
+    const alarm = encodeEngineCommand({ type: "setForkAlarm", fork: { id, name: forked.name }, raised: true });
+    this.#writes.enqueue(alarm, () => (forked.raising = false), null);
   }
 
   #fence(fence: Fence): void {
@@ -258,8 +258,8 @@ export class ForkGuard {
     return this.#context.state.forks.some(({ id }) => id === peer);
   }
 
-  get #unalarmed(): [MemberId, Dissenter][] {
-    return [...this.#dissenters].filter(([peer]) => !this.#hasAlarm(peer));
+  get #unalarmed(): [MemberId, ForkedPeer][] {
+    return [...this.#forkedPeers].filter(([peer]) => !this.#hasAlarm(peer));
   }
 
   get #boot(): Boot {

@@ -91,7 +91,7 @@ export class StateHashCheck {
    * The peers whose state differs. An entry stays after its link closes, so that an outvoted peer does not interrupt
    * this member again by reconnecting.
    */
-  readonly #dissenters = new Set<MemberId>();
+  readonly #mismatchedPeers = new Set<MemberId>();
   /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
   #confirmed: Checkpoint;
   /** The slot of the newest hash mismatch. This member serves again once a majority has confirmed its state there. */
@@ -186,7 +186,7 @@ export class StateHashCheck {
     this.#hasRepaired ||= this.#context.status.isDiverged;
     this.#wrongBy = null;
     this.#differedAt = 0;
-    this.#dissenters.clear();
+    this.#mismatchedPeers.clear();
     for (const link of this.#links.values()) link.sameAt = -1;
     this.applied();
     this.#settle();
@@ -195,7 +195,7 @@ export class StateHashCheck {
   /** Call this about once a second. */
   tick(): void {
     const { peers, others } = this.#context;
-    for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
+    for (const peer of this.#mismatchedPeers) if (!others.some(({ id }) => id === peer)) this.#mismatchedPeers.delete(peer);
     this.#divergedTicks = this.#context.status.isDiverged ? this.#divergedTicks + 1 : 0;
     this.#settle();
     this.#repair();
@@ -230,9 +230,9 @@ export class StateHashCheck {
     const matches = report.standing === "wrong" ? null : this.#matches(report);
     if (matches === true) {
       link.sameAt = report.slot;
-      this.#dissenters.delete(peer);
-    } else if (matches === false && !this.#dissenters.has(peer)) {
-      this.#dissenters.add(peer);
+      this.#mismatchedPeers.delete(peer);
+    } else if (matches === false && !this.#mismatchedPeers.has(peer)) {
+      this.#mismatchedPeers.add(peer);
       this.#differedAt = Math.max(this.#differedAt, report.slot);
     }
     // The more recent confirmation wins. An outvoted peer can gain a majority when other members restart with its code.
@@ -299,7 +299,7 @@ export class StateHashCheck {
   }
 
   #mayAgree(peer: MemberId): boolean {
-    return this.#context.peers.has(peer) && !this.#dissenters.has(peer) && this.#standingOf(peer) !== "wrong";
+    return this.#context.peers.has(peer) && !this.#mismatchedPeers.has(peer) && this.#standingOf(peer) !== "wrong";
   }
 
   #standingOf(member: MemberId): Standing | undefined {
