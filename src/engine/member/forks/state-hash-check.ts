@@ -195,7 +195,8 @@ export class StateHashCheck {
   /** Call this about once a second. */
   tick(): void {
     const { peers, others } = this.#context;
-    for (const peer of this.#mismatchedPeers) if (!others.some(({ id }) => id === peer)) this.#mismatchedPeers.delete(peer);
+    for (const peer of this.#mismatchedPeers)
+      if (!others.some(({ id }) => id === peer)) this.#mismatchedPeers.delete(peer);
     this.#divergedTicks = this.#context.status.isDiverged ? this.#divergedTicks + 1 : 0;
     this.#settle();
     this.#repair();
