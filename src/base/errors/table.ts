@@ -242,7 +242,7 @@ export const ERRORS = {
   // Backups
   SYNOD_ERR_BUCKET: final(
     502,
-    "A request to an S3 bucket failed, or the bucket corrupt an upload. Older backups are intact.",
+    "A request to an S3 bucket failed, or the bucket corrupted an upload. Older backups are intact.",
   ),
   SYNOD_ERR_BAD_BACKUP: final(
     422,

@@ -22,7 +22,7 @@ export function Watches({ viewer }: ViewProps) {
       <p class="hint">
         {viewer.read.includes("")
           ? "Mirrors, locks and registrations use watches too."
-          : "You see only the watches of your own identity."}
+          : "You see only your own watches."}
       </p>
       <Notices of={polled} />
       {polled.data?.more && <Warning text="More clients have watches than a member lists." />}

@@ -52,7 +52,7 @@ export class ProgressChecker {
       if (outcome === null && nowMs - begunMs <= this.#requestMs) continue;
       const end = outcome === null ? `got no answer within ${this.#requestMs} ms` : `failed with ${outcome}`;
       throw new NoProgress(
-        `a ${kind} at member ${computer.number} ${end}, although a quorum isLive (it began at ${begunMs.toFixed(0)})`,
+        `a ${kind} at member ${computer.number} ${end}, although a quorum is live (it began at ${begunMs.toFixed(0)})`,
       );
     }
   }
