@@ -7,7 +7,7 @@
 (* checker which differences between states it may ignore. The rules are in *)
 (* ../contributing/rules.md.                                                *)
 (* File names are those in ../../src/paxos. README.md                       *)
-(* in this directory explains what is left out, and why that is safe.          *)
+(* in this directory explains what is left out, and why that is safe.       *)
 (*                                                                          *)
 (* Messages are never removed. A sent message stays in a variable, and its  *)
 (* receiver may act on it at any time, never, or more than once. That       *)

@@ -1631,7 +1631,7 @@ spec:
                             nullable: true
                             maxLength: 1024
                           may:
-                            description: The right. write includes read, and backup allows a copy of all keys.
+                            description: The permission. write includes read, and backup allows a copy of all keys.
                             type: string
                             enum:
                               - read
@@ -1900,7 +1900,7 @@ spec:
                         nullable: true
                         maxLength: 1024
                       may:
-                        description: The right. write includes read, and backup allows a copy of all keys.
+                        description: The permission. write includes read, and backup allows a copy of all keys.
                         type: string
                         enum:
                           - read

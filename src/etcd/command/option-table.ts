@@ -18,7 +18,7 @@ export const OPTIONS = {
   version: honoured("boolean", "Prints the version of etcd's API, and synod's own."),
   name: honoured("text", "The name of the member. Default: default."),
   "data-dir": honoured("text", "The data directory. Default: NAME.etcd."),
-  "wal-dir": needless("text", "The log stays in the data directory."),
+  "wal-dir": needless("text", "The WAL stays in the data directory."),
   "heartbeat-interval": honoured("integer", "The interval of heartbeats in milliseconds. Default: 80."),
   "election-timeout": honoured("integer", "The least silence before an election in milliseconds. Default: 400."),
   "initial-election-tick-advance": needless("boolean", "synod chooses the time of its first election."),

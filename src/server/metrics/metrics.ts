@@ -198,7 +198,7 @@ export class MemberMetrics {
     this.#commitSeconds.observe(seconds);
   }
 
-  /** Called after each write to the log, including its fdatasync. */
+  /** Called after each write to the WAL, including its fdatasync. */
   synced({
     seconds,
     records,

@@ -34,7 +34,7 @@ export class Truth {
 
   find({ cluster, slot, checksum }: Position & { readonly cluster: string }): Moment {
     const found = this.moments.findLast((at) => at.slot === slot && at.checksum === checksum && at.cluster === cluster);
-    if (found === undefined) throw new Error(`ModelCluster ${cluster} never had this state at slot ${slot}.`);
+    if (found === undefined) throw new Error(`Cluster ${cluster} never had this state at slot ${slot}.`);
     return found;
   }
 }
