@@ -2,14 +2,14 @@ import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/with-lock.ts";
 import { LastTick, RECORD_MS } from "../client/coordination/last-tick.ts";
-import type { Lock } from "../client/coordination/lock.ts";
+import type { Lock } from "../client/coordination/held-lock.ts";
 import type { HeldScope } from "../client/coordination/locked-task.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { printable } from "../base/text/printable.ts";
 import { toMs } from "../base/time/clock.ts";
-import { requireSeparator } from "./separator.ts";
+import { requireSeparator } from "./double-dash.ts";
 import { parsePeriod, parseSeconds } from "./value-parsers.ts";
 
 interface LockFlags extends EndpointFlags {

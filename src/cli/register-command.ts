@@ -6,7 +6,7 @@ import { COMMAND_EXIT_HELP, type Contest, runContest, ttlOption } from "./holdin
 import { healthCheck } from "./child-command/health-check.ts";
 import { runCommand } from "./child-command/run-command.ts";
 import { toMs } from "../base/time/clock.ts";
-import { requireSeparator } from "./separator.ts";
+import { requireSeparator } from "./double-dash.ts";
 import { parsePageUrl } from "./value-parsers.ts";
 
 interface RegisterFlags extends EndpointFlags {

@@ -9,7 +9,7 @@ import { NO_LEASE } from "../store/records.ts";
 import { type LockHandle, lockHandle, type Registration, registrationHandle } from "./coordination/handles.ts";
 import { withLock } from "./coordination/with-lock.ts";
 import type { Leader } from "./coordination/observe-leader.ts";
-import type { Lock } from "./coordination/lock.ts";
+import type { Lock } from "./coordination/held-lock.ts";
 import { PartitionWorker } from "./coordination/partitions.ts";
 import { type LocksHandle, withLocks } from "./coordination/several-locks.ts";
 import type { HeldScope, Work } from "./coordination/locked-task.ts";

@@ -9,7 +9,7 @@ import type { MemberId, Slot } from "./ids.ts";
 import type { Accept, Accepted, AcceptGap, CatchUp, HeartbeatReply } from "./messages.ts";
 import type { PhaseTwo } from "./phase-two.ts";
 import type { LeaderView, Reconfiguration } from "./reconfiguration.ts";
-import { Thrift } from "./thrift.ts";
+import { Thrift } from "./thrifty-leader.ts";
 
 const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
 /**

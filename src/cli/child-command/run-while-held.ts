@@ -1,4 +1,4 @@
-import type { Lock } from "../../client/coordination/lock.ts";
+import type { Lock } from "../../client/coordination/held-lock.ts";
 import { untilAborted } from "../../base/time/abort-signals.ts";
 import { ProcessGroup } from "./process-group.ts";
 import { LEFT_BEHIND_MS } from "./run-command.ts";

@@ -4,12 +4,12 @@ import { atMost, type Clock } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { CallOptions, LeaseOptions } from "../options.ts";
 import { ConcurrencyLimiter } from "../concurrency-limiter.ts";
-import { acquire, type AcquireOptions } from "./acquire.ts";
+import { acquire, type AcquireOptions } from "./acquire-lock.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { LifeCycleTracker } from "./life-cycle-tracker.ts";
 import { KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
 import { findLeader, type Leader, watchLeader } from "./observe-leader.ts";
-import { Lock } from "./lock.ts";
+import { Lock } from "./held-lock.ts";
 import { PauseDetector } from "./pause-detector.ts";
 import { RegisteredKey, type RegisterOptions } from "./registration.ts";
 

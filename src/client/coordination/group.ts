@@ -8,7 +8,7 @@ import { pagesOf } from "../values/pages.ts";
 import { LiveChanges } from "../watches/live-changes.ts";
 import { assign } from "./partition-assignment.ts";
 import { lockNameOf } from "./lock-keys.ts";
-import type { Lock } from "./lock.ts";
+import type { Lock } from "./held-lock.ts";
 import { type Offer, offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
 
 /**

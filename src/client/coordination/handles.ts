@@ -8,7 +8,7 @@ import type { Scope } from "../scope.ts";
 import { inCallSpan, type Tracer } from "../tracing.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
 import type { HoldState } from "./life-cycle.ts";
-import type { Lock } from "./lock.ts";
+import type { Lock } from "./held-lock.ts";
 import type { RegisteredKey } from "./registration.ts";
 import type { HeldScope } from "./locked-task.ts";
 

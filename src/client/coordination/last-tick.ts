@@ -6,7 +6,7 @@ import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";
 import { processName } from "./with-lock.ts";
 import { SLOW_DRAIN_MS } from "./life-cycle-tracker.ts";
-import type { Lock } from "./lock.ts";
+import type { Lock } from "./held-lock.ts";
 import type { HeldScope } from "./locked-task.ts";
 import type { Scope } from "../scope.ts";
 

@@ -1,11 +1,11 @@
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { endOfWork, type Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
-import type { AcquireOptions } from "./acquire.ts";
+import type { AcquireOptions } from "./acquire-lock.ts";
 import { type Holder, SLOW_DRAIN_MS } from "./life-cycle-tracker.ts";
 import { RELEASED } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
-import type { Lock } from "./lock.ts";
+import type { Lock } from "./held-lock.ts";
 import { queueName } from "./semaphore-limit.ts";
 import { readQueue } from "./queue.ts";
 import { inHeldLockSpan } from "../tracing.ts";

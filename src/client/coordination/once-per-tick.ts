@@ -4,7 +4,7 @@ import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { type Attempt, isLater, LastTick, RECORD_MS, warnSkipped, type TickRecord } from "./last-tick.ts";
-import type { Lock } from "./lock.ts";
+import type { Lock } from "./held-lock.ts";
 import { hasCause, type HeldScope } from "./locked-task.ts";
 import { whileLeading } from "./while-leading.ts";
 

@@ -7,7 +7,7 @@ import type { LeaseOptions, WriteOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { keyText } from "../values/key-text.ts";
-import { grantLease } from "./acquire.ts";
+import { grantLease } from "./acquire-lock.ts";
 import type { LifeCycleTracker } from "./life-cycle-tracker.ts";
 import type { KeptLease, LeaseContext } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";

@@ -19,7 +19,7 @@ import { planReset, resetUnlisted } from "./reset.ts";
 import { planRollout } from "./rollout.ts";
 import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
-import { planSharedConnect } from "./share-connect.ts";
+import { planSharedConnect } from "./connect-config-map-copies.ts";
 import { isRecordLeftOver, ordinalsBelow, type ClusterState, clusterStateOf } from "./cluster-state.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";

@@ -3,7 +3,7 @@ import type { EventText } from "../kube/event-recorder.ts";
 import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import type { Action, Notice, Plan } from "../plan/actions.ts";
 import type { Observed } from "../plan/observed.ts";
-import { cannotShare } from "../plan/share-connect.ts";
+import { cannotShare } from "../plan/connect-config-map-copies.ts";
 import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { Actor, type ActorOptions } from "./execute-action.ts";
 import { describeAction } from "./describe-action.ts";

@@ -151,7 +151,7 @@ export class RestoreCoordinator {
   async #watchUnrestoredPeers(): Promise<null> {
     const isYoung = isInMismatchWindow(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
     if (this.#unrestoredPeers.length === 0 || !isYoung) return this.#finish();
-    const rival = (await this.#findUnlisted()).find((report) => this.#isTwin(report));
+    const rival = (await this.#findUnlisted()).find((report) => this.#isConflicting(report));
     const { members, removed, pending } = await this.#parts.membership.members();
     if (members.length + removed.length > 1) return this.#finish();
     if (rival !== undefined && pending === false)
@@ -170,12 +170,12 @@ export class RestoreCoordinator {
 
   async #askUnrestoredPeer(address: string): Promise<Report | undefined> {
     const report = await this.#parts.ask(address).catch(() => this.#conflictingPeers.get(address));
-    if (this.holds && report !== undefined && this.#isTwin(report)) this.#conflictingPeers.set(address, report);
+    if (this.holds && report !== undefined && this.#isConflicting(report)) this.#conflictingPeers.set(address, report);
     return report;
   }
 
   /** Whether this peer serves another cluster that was also restored, imported or recovered. */
-  #isTwin(report: Report): boolean {
+  #isConflicting(report: Report): boolean {
     return hasLeader(report) && report.origin?.how !== "bootstrapped" && !this.#isOfAncestor(report);
   }
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { badRequest } from "../../base/input/checks.ts";
-import type { Given } from "./given.ts";
+import type { Given } from "./given-options.ts";
 
 /** Our image for etcd has this directory, and Compose files for Bitnami's image mount their volume on it. */
 const VOLUME = "/bitnami/etcd";

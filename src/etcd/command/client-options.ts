@@ -1,7 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_CLIENT_URL } from "../defaults.ts";
-import { defined, type Given } from "./given.ts";
+import { defined, type Given } from "./given-options.ts";
 import type { OptionName } from "./option-table.ts";
 
 /** The dates in a certificate end with the year 9999. */

@@ -7,7 +7,7 @@ import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../engine/storage/directory/directory-layout.ts";
-import type { Given } from "./given.ts";
+import type { Given } from "./given-options.ts";
 import { dialAddress } from "./urls.ts";
 
 /** How the member bootstraps or finds its cluster, and how clients may change the members. */

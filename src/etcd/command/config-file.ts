@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { loadAll } from "js-yaml";
 import { badRequest } from "../../base/input/checks.ts";
-import { findOption, Given, misspelledSecurity, suggestion } from "./given.ts";
+import { findOption, Given, misspelledSecurity, suggestion } from "./given-options.ts";
 import { isAboutSecurity } from "./option.ts";
 import { type OptionName, OPTIONS } from "./option-table.ts";
 

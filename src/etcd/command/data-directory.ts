@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { etcdDataError, hasEtcdData, hasSynodData, refuseDirectoryAboveData } from "../process/etcd-data.ts";
 import { belongsToCluster, ownPeerUrls } from "./cluster-options.ts";
-import type { Given } from "./given.ts";
+import type { Given } from "./given-options.ts";
 import { dialAddress } from "./urls.ts";
 import { IDENTITY_FILE, join } from "../../engine/storage/directory/directory-layout.ts";
 import { isMemberName } from "../../paxos/ids.ts";

@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { findOption, Given, suggestion } from "./given.ts";
+import { findOption, Given, suggestion } from "./given-options.ts";
 import { OPTIONS } from "./option-table.ts";
 
 /** Go's syntax: one or two dashes, and a switch takes a value only after `=`. */

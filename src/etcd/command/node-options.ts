@@ -2,7 +2,7 @@ import type { NodeOptions } from "../process/start-node.ts";
 import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
 import { dataDir, keptName } from "./data-directory.ts";
-import { defined, type Given } from "./given.ts";
+import { defined, type Given } from "./given-options.ts";
 import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
 import { LIMITS } from "../../base/limits.ts";

@@ -1,7 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_PEER_URL } from "../defaults.ts";
-import { defined, type Given } from "./given.ts";
+import { defined, type Given } from "./given-options.ts";
 import type { OptionName } from "./option-table.ts";
 import { listenAddress } from "./urls.ts";
 

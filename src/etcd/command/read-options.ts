@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { followBitnami } from "./bitnami.ts";
 import { readConfigFile } from "./config-file.ts";
 import { readFlags } from "./flags.ts";
-import type { Given } from "./given.ts";
+import type { Given } from "./given-options.ts";
 import { isAboutSecurity } from "./option.ts";
 import { OPTIONS } from "./option-table.ts";
 import { addVariables } from "./variables.ts";

@@ -1,7 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import type { NodeOptions } from "../process/start-node.ts";
-import { defined, type Given } from "./given.ts";
+import { defined, type Given } from "./given-options.ts";
 import { parseDuration } from "../../base/input/go-duration.ts";
 
 /** The interval of a watch's progress notifications: etcd's default, etcd's minimum, and our maximum. */

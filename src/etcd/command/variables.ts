@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { findOption, type Given, misspelledSecurity } from "./given.ts";
+import { findOption, type Given, misspelledSecurity } from "./given-options.ts";
 
 /**
  * `ETCD_…` variables that are not options. Kubernetes sets the first two kinds for each Service whose name begins with

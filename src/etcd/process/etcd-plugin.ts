@@ -7,7 +7,7 @@ import { keepEtcdOut, refuseEtcdData, refuseDirectoryAboveData } from "./etcd-da
 import { ownEntry } from "../../engine/bootstrap/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
-import type { MemberOptions } from "../../server/process/options.ts";
+import type { MemberOptions } from "../../server/process/node-options.ts";
 import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/plugin.ts";
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";

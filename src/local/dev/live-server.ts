@@ -1,5 +1,5 @@
 import Fastify, { type FastifyInstance } from "fastify";
-import { NO_SCHEMAS } from "../../server/http/no-schemas.ts";
+import { NO_SCHEMAS } from "../../server/http/disable-fastify-schemas.ts";
 import { HostNames } from "../../server/http/host-names.ts";
 import { refuseUnrouted, sendError, toSynodError } from "../../server/http/http-errors.ts";
 import { isCrossOrigin } from "../../server/http/request-fields.ts";

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { Shares } from "../../base/shares.ts";
+import { Shares } from "../../base/fair-shares.ts";
 import type { MemoryAccounting } from "../memory-accounting/accounting.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { addressFlow } from "../../base/shares.ts";
+import { addressFlow } from "../../base/fair-shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { Shares } from "../../base/shares.ts";
+import { Shares } from "../../base/fair-shares.ts";
 import type { TaskQueue } from "./task-queue.ts";
 import { UNAUTHENTICATED } from "./scheduler.ts";
 

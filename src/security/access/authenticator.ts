@@ -1,6 +1,6 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
 import { busyAtLimit } from "../../base/limit-errors.ts";
-import { Shares, addressFlow } from "../../base/shares.ts";
+import { Shares, addressFlow } from "../../base/fair-shares.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

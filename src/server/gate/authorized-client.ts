@@ -1,4 +1,4 @@
-import { addressFlow } from "../../base/shares.ts";
+import { addressFlow } from "../../base/fair-shares.ts";
 import type { AdmittedClient, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import type { OwnPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";

@@ -1,4 +1,4 @@
-import { isAddressFlow } from "../../base/shares.ts";
+import { isAddressFlow } from "../../base/fair-shares.ts";
 import type { ResetOptions } from "../../api/types.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import type { Fork } from "../../engine/state/commands.ts";

@@ -1,6 +1,6 @@
 import { busyAtLimit } from "../../base/limit-errors.ts";
 import { LIMITS } from "../../base/limits.ts";
-import { Shares } from "../../base/shares.ts";
+import { Shares } from "../../base/fair-shares.ts";
 import { type AdmittedClient, needsNoShare } from "../gate/access-control.ts";
 
 const SIZES = { eventStreams: LIMITS.eventStreams.value, httpWatches: LIMITS.httpWatches.value };

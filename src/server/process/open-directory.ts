@@ -8,7 +8,7 @@ import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { PinnedDirectory } from "../../engine/storage/disk/pinned-directory.ts";
 import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
-import type { MemberOptions } from "./options.ts";
+import type { MemberOptions } from "./node-options.ts";
 import { openWhenFree } from "./directory-wait.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 

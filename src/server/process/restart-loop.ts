@@ -4,7 +4,7 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { atMost } from "../../base/time/clock.ts";
 import type { MemberService } from "../service/member-service.ts";
-import type { MemberOptions } from "./options.ts";
+import type { MemberOptions } from "./node-options.ts";
 import { RESTART_BACK_OFF, type RestartCause } from "./run.ts";
 import type { RunningMember } from "./start.ts";
 

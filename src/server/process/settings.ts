@@ -9,7 +9,7 @@ import { type Place, readPlace } from "./listen-and-peers.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import type { MemoryPlan } from "../../engine/member/memory-plan.ts";
 import { planProcessMemory } from "./process-memory.ts";
-import type { MemberOptions } from "./options.ts";
+import type { MemberOptions } from "./node-options.ts";
 
 /** The options that need validation, checked and parsed. */
 export interface Settings extends Place {

@@ -4,7 +4,7 @@ import { MAX_HISTORY_MINUTES } from "../../base/limits.ts";
 import type { Retention } from "../../store/member/auto-compaction.ts";
 import { STORE } from "../../store/store-state.ts";
 import { StoreService } from "../service/store-service.ts";
-import type { MemberOptions } from "./options.ts";
+import type { MemberOptions } from "./node-options.ts";
 import type { Plugin } from "./plugin.ts";
 import { type RunningMember, startMember } from "./start.ts";
 

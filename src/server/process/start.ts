@@ -51,7 +51,7 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "./nonce-seed.ts";
 import { loadNote, type RestoreNote } from "../../engine/storage/directory/restore-note.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
-import type { MemberOptions } from "./options.ts";
+import type { MemberOptions } from "./node-options.ts";
 import type { AttachedPlugin, DirectoryParts, Plugin, PluginHost } from "./plugin.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";

@@ -1,4 +1,4 @@
-import { isAddressFlow, Shares } from "../../base/shares.ts";
+import { isAddressFlow, Shares } from "../../base/fair-shares.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";

@@ -1,4 +1,4 @@
-import { Shares } from "../../base/shares.ts";
+import { Shares } from "../../base/fair-shares.ts";
 import { limitReached } from "../../base/limit-reached.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";

@@ -1,4 +1,4 @@
-import { Shares } from "../../base/shares.ts";
+import { Shares } from "../../base/fair-shares.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { bigintMap, type OrderedMap, orderedMap } from "../../engine/state/ordered-map.ts";

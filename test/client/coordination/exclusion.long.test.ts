@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
-import type { Lock } from "../../../src/client/coordination/lock.ts";
+import type { Lock } from "../../../src/client/coordination/held-lock.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type FakeClient, FakeCluster, pass } from "./fake-cluster.ts";
 import { ProcessClock } from "./process-clock.ts";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
-import type { Lock } from "../../../src/client/coordination/lock.ts";
+import type { Lock } from "../../../src/client/coordination/held-lock.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { ManualClock } from "../../support/manual-clock.ts";

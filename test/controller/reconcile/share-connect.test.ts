@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { planSharedConnect } from "../../../src/controller/plan/share-connect.ts";
+import { planSharedConnect } from "../../../src/controller/plan/connect-config-map-copies.ts";
 import { observeSharedConnect } from "../../../src/controller/reconcile/observe-shared-connect.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import { FakeApiServer } from "../../support/fake-api-server.ts";

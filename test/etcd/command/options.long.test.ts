@@ -3,7 +3,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { findTool } from "../../../tools/install/path.ts";
-import { findOption } from "../../../src/etcd/command/given.ts";
+import { findOption } from "../../../src/etcd/command/given-options.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { isAboutSecurity } from "../../../src/etcd/command/option.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
-import { addressFlow } from "../../../src/base/shares.ts";
+import { addressFlow } from "../../../src/base/fair-shares.ts";
 import { planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";

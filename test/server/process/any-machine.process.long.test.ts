@@ -7,7 +7,7 @@ import { limitReached } from "../../../src/base/limit-reached.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { HOST } from "../../../src/local/ports.ts";
 import { freePorts } from "../../harness/free-ports.ts";
-import type { MemberOptions } from "../../../src/server/process/options.ts";
+import type { MemberOptions } from "../../../src/server/process/node-options.ts";
 import { startStore } from "../../../src/server/process/start-store.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { Program } from "../../harness/program.ts";

@@ -2,7 +2,7 @@ import type { ErrorCode } from "../../../src/base/errors/table.ts";
 import type { Refusal, StateMachine } from "../../../src/engine/state-machine.ts";
 import { ReplicatedState } from "../../../src/engine/state/replicated-state.ts";
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
-import type { MemberOptions } from "../../../src/server/process/options.ts";
+import type { MemberOptions } from "../../../src/server/process/node-options.ts";
 import { type RunningMember, startMember } from "../../../src/server/process/start.ts";
 import { MemberService } from "../../../src/server/service/member-service.ts";
 

@@ -3,7 +3,7 @@ import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { LIMITS } from "../../../base/limits.ts";
-import { isWithinShare, Shares } from "../../../base/shares.ts";
+import { isWithinShare, Shares } from "../../../base/fair-shares.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Result } from "../../state-machine.ts";
 import { isForgotten } from "../../state/results.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../../../base/codec/assert.ts";
-import { Shares } from "../../../base/shares.ts";
+import { Shares } from "../../../base/fair-shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { Shares } from "../../../base/shares.ts";
+import { Shares } from "../../../base/fair-shares.ts";
 import type { Digest } from "../../../base/codec/digest.ts";
 import { atLimit } from "../../../base/limit-reached.ts";
 import { assert } from "../../../base/codec/assert.ts";

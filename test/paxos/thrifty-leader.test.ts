@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { slot } from "../../src/paxos/ids.ts";
 import { Progress } from "../../src/paxos/follower-progress.ts";
 import { ReplicaLog } from "../../src/paxos/replica-log.ts";
-import { Thrift } from "../../src/paxos/thrift.ts";
+import { Thrift } from "../../src/paxos/thrifty-leader.ts";
 import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { LoneCore, type LoneCoreOptions, members, NOTHING } from "./lone-core.ts";
 

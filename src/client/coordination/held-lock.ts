@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { CallOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
-import { giveUp, type Place } from "./acquire.ts";
+import { giveUp, type Place } from "./acquire-lock.ts";
 import { type KeptLease, type LeaseContext, RELEASED } from "./lease-keep-alive.ts";
 
 /** A holder begins to watch its own key after this time. Most locks are released earlier, and save that work. */
