@@ -100,6 +100,6 @@ if (isSupported(process.version)) {
         RANGE +
         ", and this is " +
         process.version +
-        ". Install a newer Node.js. In a clone, `npm install` provides one, if install scripts are allowed.",
+        ". Install a newer Node.js. In a clone, `npm install --ignore-scripts=false` provides one.",
     );
 }

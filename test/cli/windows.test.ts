@@ -79,7 +79,7 @@ const PORTABLE_SCRIPTS = new Set(["prepare", "build", "typecheck", "lint", "form
 it.each(Object.entries(synod.scripts).filter(([name]) => !PORTABLE_SCRIPTS.has(name)))(
   "the script %s points to WSL 2",
   (_name, script) => {
-    expect(script).toMatch(/^node (bin\/synod|(--import \.\/)?tools\/refuse-windows)\.mjs /);
+    expect(script).toMatch(/^node (bin\/synod|(--import \.\/)?tools\/preflight)\.mjs /);
     expect(node(...script.split(" ").slice(1))).toMatchObject(ADVICE);
   },
 );

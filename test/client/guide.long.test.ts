@@ -54,7 +54,7 @@ function compile(): void {
 
 it.each(SNIPPETS)("snippet %$ of the guide prints what its comments say", async (snippet) => {
   const file = join(directory, `${SNIPPETS.indexOf(snippet)}.mjs`);
-  const terminal = new Terminal(`${process.execPath} --conditions=synod-source ${file}`, { NO_COLOR: "1" });
+  const terminal = new Terminal(`"${process.execPath}" --conditions=synod-source "${file}"`, { NO_COLOR: "1" });
   onTestFinished(() => terminal.kill("SIGKILL"));
   const lines = Array.from(snippet.matchAll(/console\.log.*; \/\/ (.*)/g), ([, line]) => line as string);
   expect(lines).not.toEqual([]);

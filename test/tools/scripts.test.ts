@@ -48,3 +48,12 @@ it("a task gets its arguments unchanged, and decides the exit code", () => {
   const stderr = expect.stringContaining("'--two $words'");
   expect(start("release", "--two $words")).toMatchObject({ status: 1, stderr });
 });
+
+it("`npm test` says what to do if no install script has run", () => {
+  const options = { cwd: import.meta.dirname, env: { npm_lifecycle_event: "test" }, encoding: "utf8" } as const;
+  const stderr = expect.stringContaining("npm install --ignore-scripts=false");
+  expect(spawnSync(process.execPath, [join(ROOT, "tools/preflight.mjs")], options)).toMatchObject({
+    status: 1,
+    stderr,
+  });
+});

@@ -29,7 +29,7 @@ export function readBuiltFile(file: PageFile | "console.html"): Buffer {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     throw new SynodError(
       "SYNOD_ERR_NO_ROUTE",
-      "The page was not built. `npm install` in a clone builds it. synod-replica has no page.",
+      "The page was not built. `npm run build` in a clone builds it. synod-replica has no page.",
     );
   }
 }
