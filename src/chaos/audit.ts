@@ -9,7 +9,7 @@ import { overClient } from "./operations.ts";
 const END_KEY = "end";
 /** The keys outlast the longest run. If this process is killed, the cluster deletes them after this time. */
 export const KEYS_TTL_MS = 3 * 3_600_000;
-/** For each step at the end of a run. Pods that Ctrl-C has left down come back in this time. */
+/** The timeout of each step of the final audit. It is long enough for pods that were down at Ctrl-C to come back. */
 const FINISH_MS = 60_000;
 const LATE = new SynodError("SYNOD_ERR_TIMEOUT", "A watch did not reach the last write in time.");
 
@@ -23,7 +23,7 @@ export class Audit {
   #firstRevision = 0;
   #watching: Promise<SynodError | null> = Promise.resolve(null);
 
-  /** It owns the client from now on. */
+  /** The audit owns `client`, and closes it in `close`. */
   constructor(load: Load, client: SynodClient, prefix: string) {
     this.#load = load;
     this.#client = client;
@@ -37,7 +37,7 @@ export class Audit {
   async start(): Promise<string> {
     const lease = (this.#lease = (await this.#client.grantLease({ ttlMs: KEYS_TTL_MS })).id);
     this.#firstRevision = (await this.#client.put(`${this.#prefix}start`, "", { lease })).revision;
-    // Without these two there is no verdict, so no fault would be of use.
+    // Fail before any fault is injected if the client may not watch or lock, because the checks need both.
     const watch = this.#client.watch(this.#prefix);
     await watch.begun.finally(() => watch.close());
     await this.#client.withLock(this.#prefix + LOCK, () => {}, { waitMs: 0 });
@@ -45,7 +45,9 @@ export class Audit {
     return lease;
   }
 
-  /** Collects all changes from a revision to the end of the run. Resolves with the error that prevented this. */
+  /**
+   * Appends all changes from revision `from` until `END_KEY` to `changes`. Resolves with the watch's error, or null.
+   */
   async #follow(from: number, changes: Change[]): Promise<SynodError | null> {
     try {
       for await (const change of this.#client.watch(this.#prefix, { from, previous: false, ownKeys: true })) {
@@ -70,18 +72,18 @@ export class Audit {
   }
 
   async #readHistory(): Promise<readonly Change[]> {
-    // A cluster that has lost data may have lost the first lease too.
+    // Write `END_KEY` with a new lease, because a cluster that has lost data may have lost the load's lease too.
     const { id: lease } = await this.#client.grantLease({ ttlMs: FINISH_MS }, { timeoutMs: FINISH_MS });
     const { revision: end } = await this.#client.put(this.#prefix + END_KEY, "", { lease });
     await this.#client.revokeLease(lease);
     await this.#load.readKeys([overClient(this.#client.namespace(this.#prefix), {})]);
-    // If the revision went back, the first watch would never see the end.
+    // Wait until the watch opened by `start` sees `END_KEY`. It never will if the cluster's revision went back.
     const wentBack = end <= (this.#watched.at(-1)?.revision ?? 0);
     const broken = wentBack ? null : await inTime(this.#watching);
-    // A watch that is stuck without an error is a violation, provided that a new one reaches the end.
+    // Go on if the watch was merely stuck: that is a violation, provided that a new watch reaches `END_KEY`.
     if (broken !== null && broken !== LATE) throw broken;
     for (let from = Math.min(this.#firstRevision, end); ;) {
-      // For revisions that are compacted, the first watch is the only witness.
+      // Revisions before `from` are compacted, so take their changes from the watch that ran during the faults.
       const history = this.#watched.filter(({ revision }) => revision < from);
       const error = await inTime(this.#follow(from, history));
       if (error === null) return history;

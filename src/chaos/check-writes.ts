@@ -4,7 +4,7 @@ import type { Client } from "../client/scoped-client.ts";
 
 /** All writers count in one key, so not even a writer that crashes makes the data grow. */
 const KEY = "synod/check/counter";
-/** These two set the pace, and wait for nothing. */
+/** The pauses between two writes and between two printed reports. Neither is a timeout. */
 const REST_MS = 100;
 const REPORT_MS = 5_000;
 
@@ -29,7 +29,7 @@ export async function checkWrites(parts: Parts): Promise<void> {
     print(`${error.code}: ${error.message}`);
     return 0;
   };
-  // The wait for a cluster that is starting is no pause.
+  // Measure pauses only after the first write, so that waiting for a starting cluster is not reported as one.
   let count = await raisePatiently(parts, 0);
   if (count !== null) print(`writing ${KEY}`);
   let period = { fromMs: clock.nowMs(), writes: 0, longestMs: 0 };
@@ -68,7 +68,7 @@ async function raisePatiently(parts: Parts, acknowledged: number): Promise<numbe
   return null;
 }
 
-/** Each write builds on the one before it. So if the last acknowledged one is there, all are. */
+/** Increments the counter. Throws `SYNOD_ERR_WRITE_LOST` if it is below the last `acknowledged` value. */
 async function raise({ client, signal }: Parts, acknowledged: number): Promise<number> {
   const next = (found = "0"): string => {
     const count = /^\d{1,15}$/.test(found) ? Number(found) : 0;

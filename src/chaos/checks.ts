@@ -81,7 +81,7 @@ export function linearizability(operations: readonly Operation[]): Check {
   );
 }
 
-/** Each write has a value of its own, so a value may appear once. That of a refused write may not appear at all. */
+/** Finds writes that were applied twice, or applied although refused. Each write is recognized by its unique value. */
 function surplusWrites(operations: readonly Operation[], history: readonly Change[]): readonly string[] {
   const refused = operations.filter((it) => it.outcome !== "unknown" && !isAcknowledgedWrite(it));
   const spent = new Set(refused.flatMap((it) => ("value" in it ? it.value : [])));
@@ -107,7 +107,10 @@ function firstDifference(watched: readonly Change[], history: readonly Change[])
   return [];
 }
 
-/** The oldest contender holds the lock, and the revision of its key is its token (rule 23, fencing tokens). */
+/**
+ * Finds changes of `GUARDED_KEY` by anybody but the lock's holder. The oldest contender holds the lock, and the
+ * revision of its key is its token (rule 23, fencing tokens).
+ */
 function unguardedWrites(history: readonly Change[]): readonly string[] {
   const queue = new Map<string, number>();
   const unguarded: string[] = [];

@@ -15,7 +15,7 @@ export function connector(urls: () => readonly string[]): Connect {
     const all = [...new Set([...atStart, ...urls()])];
     const first = number % all.length;
     const client = new SynodClient({ endpoints: [...all.slice(first), ...all.slice(0, first)] });
-    // Outages are the purpose of a run.
+    // Silence the client's warnings about outages, which a chaos run causes on purpose.
     client.on("warning", () => {});
     return client;
   };
@@ -26,7 +26,7 @@ export function addClients(load: Load, connect: Connect, prefix: string, lease: 
   // Failovers would gather all workers on one member. So each returns to its own member every few seconds.
   const work = async (number: number): Promise<void> => {
     await using client = connect(number);
-    // The time to connect is not the latency of a request.
+    // Connect first, so that connecting does not count towards the first request's latency.
     await client.status().catch(() => {});
     await load.work(number, overClient(client.namespace(prefix), { lease }), randomInt(100, 300));
   };

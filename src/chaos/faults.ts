@@ -10,7 +10,10 @@ export interface Fault {
   readonly flag?: "outage" | "deleteVolumes" | "drain";
 }
 
-/** The faults that the user asked for come early, so that a short run has them. A wipe must follow an election. */
+/**
+ * All faults, in the order of injection. Those that need a flag come early, so that a short run has them. A wipe must
+ * follow an election.
+ */
 const FAULTS: readonly Fault[] = [
   { method: "stop", whom: "the leader" },
   { method: "stop", whom: "a majority", flag: "outage" },

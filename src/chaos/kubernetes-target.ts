@@ -59,7 +59,10 @@ export class KubernetesTarget implements Target {
     return [];
   }
 
-  /** Throws if a pod would not come back as it was. The conditions would not tell if the controller is down. */
+  /**
+   * Throws if the pod could not restart as it was, because its volume is being deleted or its node is cordoned. The
+   * PaxosCluster's conditions would not show that while the controller is down.
+   */
   async #requireWayBack(pod: V1Pod): Promise<void> {
     const { client } = this.#pods;
     const claim = await client.get(this.#claimOf(nameOf(pod)));
@@ -88,7 +91,7 @@ export class KubernetesTarget implements Target {
   }
 
   async #wipe(member: string): Promise<void> {
-    // The claim comes first, or the next pod could still use it.
+    // Delete the volume claim before the pod, or the replacement pod could still mount the old volume.
     await this.#pods.client.delete(this.#claimOf(member));
     await this.#pods.act(member, "stop").catch(({ message }: Error) => {
       const advice = `The claim of ${member} is already deleted. Delete that pod, and the controller replaces it.`;
@@ -101,7 +104,7 @@ export class KubernetesTarget implements Target {
     const { client } = this.#pods;
     const node = nodeOf(pod);
     const cordon = (unschedulable: boolean): Promise<unknown> => client.patch(node, { spec: { unschedulable } });
-    // This covers a lost answer, a refusal to uncordon, and a second Ctrl-C.
+    // Warn at exit if the node may still be cordoned: after a lost response, a refused uncordon or a second Ctrl-C.
     const remind = (): void =>
       void process.stderr.write(`A node may still be cordoned. Run \`kubectl uncordon ${node.name}\`.\n`);
     process.on("exit", remind);
@@ -141,7 +144,7 @@ function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1P
   ];
 }
 
-/** No fault causes this, but it can begin during a run. For example, somebody deletes a Secret. */
+/** Whether a condition says that the spec cannot be met, as when somebody deletes a Secret. No fault causes that. */
 function isUnmetField({ type, reason }: Condition): boolean {
   return type === "Degraded" && reason === "SpecUnmet";
 }
@@ -151,7 +154,7 @@ function runs({ metadata, status }: V1Pod): boolean {
   return started && metadata?.deletionTimestamp === undefined;
 }
 
-/** It keeps the test from going on, but is no failure of the cluster. */
+/** An error for something that stops the chaos run but is no failure of the cluster, such as a cordoned node. */
 const obstacle = (text: string): SynodError => new SynodError("SYNOD_ERR_UNHEALTHY", text);
 const nameOf = (pod: V1Pod): string => pod.metadata?.name ?? "";
 const nodeOf = (pod: V1Pod): Place => ({ kind: "Node", name: pod.spec?.nodeName });

@@ -9,14 +9,14 @@ import { nowMs } from "./time.ts";
 
 /** The pause between attempts to open a member's events. News of a restarted leader can be this late. */
 const RECONNECT_MS = 250;
-/** A tunnel to a node that has lost its power stays open. A quiet stream is opened again after this time. */
+/** Reopen an event stream after this much silence, because a tunnel to a node that has lost power stays open. */
 const IDLE_MS = 20_000;
 
 export interface Leader {
   readonly name: string;
   /** Such as "3.4821". */
   readonly ballot: string;
-  /** When the news arrived. The member's own clock may differ from ours. */
+  /** When this command learned of the election, by its own clock, because the member's clock may differ. */
   readonly atMs: number;
   /** When it stepped down. Absent if it did not say so. */
   untilMs?: number;
@@ -46,7 +46,7 @@ export async function followLeaders(
     for (const { url, state } of nodes()) {
       if (state !== "running" || open.has(url)) continue;
       open.add(url);
-      // From the first event on, because a restarted member may have won already.
+      // Ask for past events too, because a restarted member may have won an election before we reconnect.
       void followStream({ url: `${url}/v1/events`, lastEventId: "0", idleMs: IDLE_MS, signal, onEvent }).then(() =>
         open.delete(url),
       );

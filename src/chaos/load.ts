@@ -11,13 +11,13 @@ import { nowNs } from "./time.ts";
 const KEYS_PER_EPOCH = 5;
 /** The share of requests that read a key of an earlier epoch, because old writes must persist too. */
 const OLD_SHARE = 0.05;
-/** With this, eight clients send about 200 requests a second. */
+/** The default for a client's longest pause between requests. Eight clients then send about 200 requests a second. */
 const REST_MS = 50;
 /** Avoids a tight loop while a member is down. */
 const FAILED_REST_MS = 20;
 /** Short enough that an outage ends the lock under its holder. */
 const LOCK_TTL_MS = 3_000;
-/** In one of so many tenures, the holder stalls until its lock has expired. */
+/** Once in this many acquisitions of the lock, the holder stalls until the lock has expired. */
 const STALLS_EVERY = 20;
 
 export interface LoadOptions {
@@ -59,7 +59,7 @@ export class Load {
       while (!this.signal.aborted) await task(number);
     };
     const running = repeat(this.#clients.length);
-    // `stop` throws the error.
+    // Avoid an unhandled rejection. `stop` throws the task's error later.
     running.catch(() => {});
     this.#clients.push(running);
   }
@@ -104,7 +104,7 @@ export class Load {
       };
       const lease = { ttlMs: LOCK_TTL_MS, renewWhile: () => !isStalled };
       await client.withLock(LOCK, work, { ...lease, signal: this.signal }).catch(() => {});
-      // If the cluster accepts a late write, its history shows that.
+      // Try a write after the lock has ended. If the cluster wrongly accepts it, the checks find it in the history.
       await writeLate().catch(() => {});
     }
   }

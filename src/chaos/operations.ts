@@ -3,7 +3,7 @@ import type { PutOptions } from "../client/options.ts";
 import type { Client } from "../client/scoped-client.ts";
 import type { Outcome, Request, Result } from "../simulation/linearizability/operation.ts";
 
-/** The way of a client to the cluster. `member` says who answered, if that is known. */
+/** Sends one request to the cluster. `member` says who answered, if that is known. */
 export type Send = (request: Request) => Promise<Outcome & { readonly member?: string }>;
 
 /**

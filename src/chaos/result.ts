@@ -8,7 +8,7 @@ export interface FaultRecord {
   readonly atMs: number;
   /** When the cluster was at full strength again. Null if the run ended before. */
   recoveredAtMs: number | null;
-  /** The longest time in between without an acknowledged write. */
+  /** The longest time without an acknowledged write between the fault and the recovery. */
   pauseMs: number;
 }
 
@@ -41,9 +41,9 @@ export interface Result {
   /** The number of requests that ended with each error code, after the client's retries. */
   readonly errors: Readonly<Record<string, number>>;
   readonly checks: Checks;
-  /** Only those that the command saw happen. */
+  /** The faults whose effect this command observed. */
   readonly faults: readonly FaultRecord[];
-  /** The first one led at the start. */
+  /** The leaders in order of election, beginning with the one that led when the run started. */
   readonly leaders: readonly Leader[];
 }
 
@@ -68,7 +68,7 @@ export function verdictLine({ verdict, faults, acknowledged, checks, longestPaus
   return `${verdict.toUpperCase()}: ${parts.join(", ")}`;
 }
 
-/** After an outage, the clients may take this long to connect again. */
+/** A `blindMs` below this gets no remark, because clients may take this long to reconnect after an outage. */
 const BRIEF_MS = 2_000;
 
 /** Sentences that a reader needs beside the verdict. */

@@ -45,7 +45,7 @@ export class Run {
   readonly #leaders: Leader[] = [];
   /** Why the cluster is not at full strength, or null. */
   #weakness: string | null = null;
-  /** Whether that is only what this command failed to see, and nothing speaks against the cluster. */
+  /** True if the last health check itself failed, so that `#weakness` says nothing about the cluster. */
   #isBlind = false;
   #blindMs = 0;
   #drawnAtMs = nowMs();
@@ -57,7 +57,7 @@ export class Run {
     this.#parts = parts;
   }
 
-  /** Repeats `round` as long as the flags say, or watches. Then stops the load, and judges it. */
+  /** Injects the faults of `round` as long as the flags say, or only observes. Then stops the load and checks it. */
   async complete(round: readonly Fault[]): Promise<Result> {
     const { flags, target, status, screen } = this.#parts;
     const over = new AbortController();
@@ -90,7 +90,7 @@ export class Run {
     }
   }
 
-  /** Injects a fault and awaits the recovery. A platform may accept a request that has no effect, so this looks. */
+  /** Injects a fault and awaits the recovery. Checks that the victims went down, as a request may have no effect. */
   async #try(fault: Fault, { members }: Members): Promise<Ending | null> {
     const { target, interrupt } = this.#parts;
     const victims = victimsOf(fault, members, Math.random());
@@ -113,7 +113,7 @@ export class Run {
     return { verdict: ending?.verdict ?? "undecided", reason: `${doubt} ${ending?.reason ?? ""}`.trim() };
   }
 
-  /** Reduces the last fault to the members that went down. Returns what it lacks, or null. */
+  /** Removes members that never went down from the last fault's record. Returns a sentence naming them, or null. */
   #confirmDown({ method }: Fault, down: readonly string[]): string | null {
     const [number, record] = [this.#faults.length, this.#faults.at(-1) as FaultRecord];
     const spared = record.members.filter((name) => !down.includes(name));
@@ -124,7 +124,10 @@ export class Run {
     return `This command did not see ${spared.join(", ")} go down in fault ${number}.`;
   }
 
-  /** Reduces a wipe to a restart, unless the member has lost its id, which it stores with its data. */
+  /**
+   * Checks that a wiped member came back with a new id, which proves the loss of its data. Otherwise records the fault
+   * as a plain stop, and returns why.
+   */
   async #confirmLoss({ method, whom }: Fault, before: Members["members"]): Promise<string | null> {
     if (method !== "wipe") return null;
     const [{ target }, record] = [this.#parts, this.#faults.at(-1) as FaultRecord];
@@ -159,7 +162,7 @@ export class Run {
       if (this.#awakeMs >= untilMs) return this.#notRecovered();
     }
     const end = await this.#untilFullStrength();
-    // Ctrl-C is the usual way to end a watch.
+    // Ctrl-C is the usual end of a run that only observes, so it counts as early only if the cluster is not well.
     if ("verdict" in end && this.#weakness !== null) return end;
     return this.#faults.length > 0 ? null : { verdict: "undecided", reason: "This command saw no member go down." };
   }
@@ -198,7 +201,7 @@ export class Run {
     throw new SynodError("SYNOD_ERR_UNREACHABLE", `All members seem well, but this command cannot write (${code}).`);
   }
 
-  /** The members, if the cluster is at full strength. That ends all faults so far. */
+  /** Checks the cluster once. At full strength, records all faults as recovered and returns the members. */
   async #look(): Promise<Members | null> {
     const askedAtMs = nowMs();
     const strength = await this.#strength().catch(undecided);
@@ -262,7 +265,7 @@ export class Run {
     const { load, audit, target, status } = this.#parts;
     const endedAtMs = nowMs();
     this.#measureOpenFaults();
-    // The clients need some time to connect. That is no pause of the cluster.
+    // Measure from the first acknowledged write, so that the clients' time to connect does not count as a pause.
     const longestPauseMs = this.#longestPauseMs(Math.max(this.#startedAtMs, msOf(load.acknowledgedNs[0] ?? 0)));
     const checks = checkAll(await audit.finish());
     const errors: Record<string, number> = {};
@@ -292,7 +295,7 @@ function wentDown(before: ReadonlyMap<string, string>, now: ReadonlyMap<string, 
   return [...before.keys()].filter((name) => now.get(name) !== before.get(name));
 }
 
-/** An error of this command says nothing about the cluster. */
+/** Ends a run as "undecided" after an error of this command itself, which says nothing about the cluster. */
 function undecided(error: unknown): Ending {
   if (!(error instanceof SynodError)) throw error;
   return { verdict: "undecided", reason: `${error.code}: ${error.message}` };

@@ -5,7 +5,7 @@ import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
 import { findingsIn } from "../client/admin/describe-health.ts";
 import type { LocalNode } from "../local/local-node.ts";
 
-/** For a status or the list of members, through a tunnel that has to be opened first. */
+/** The timeout for fetching a status or the list of members. It includes the time to open a tunnel. */
 export const ASK_MS = 10_000;
 
 /** How a member is taken down: gracefully, by force, with its volume, or by a drain of its node. */
@@ -48,7 +48,10 @@ export async function fullStrength(target: Target): Promise<Members | string> {
   });
 }
 
-/** A failed request throws only if the members that answer find nothing wrong. */
+/**
+ * Asks every member for its status, and returns the members or a sentence about the first problem. A failed request
+ * throws only if the members that answer find nothing wrong.
+ */
 async function askMembers(nodes: readonly LocalNode[]): Promise<Members | string> {
   const clients = nodes.map(({ url }) => new MemberClient(url, { timeoutMs: ASK_MS }));
   // The leader's reports are a second old, and may be those of a process that has ended. So ask each member.

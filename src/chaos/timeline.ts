@@ -85,7 +85,7 @@ function pauses(operations: readonly Operation[], endedAtMs: number, bottom: num
   });
 }
 
-/** One bar for the requests that began at that time, so the size of the file does not depend on their number. */
+/** Draws the latencies, one bar per time bucket, so that the file does not grow with the number of requests. */
 function latencies(operations: readonly Operation[], bottom: number, width: number, x: Scale): Html {
   const y = (ms: number): number => bottom - DECADE * Math.min(4.5, Math.max(0.05, 0.5 + Math.log10(ms)));
   const groups = [...Map.groupBy(operations, ({ invokeNs }) => Math.floor(x(msOf(invokeNs)) / BAR) * BAR)];

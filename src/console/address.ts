@@ -13,7 +13,7 @@ export interface Address {
   readonly id?: string;
 }
 
-/** `URLSearchParams` would replace bytes that are not UTF-8. */
+/** Encodes byte strings as a URL query. `URLSearchParams` would replace bytes that are not UTF-8. */
 export function queryText(query: Query): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
   const pairs = given.map(

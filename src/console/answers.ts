@@ -58,7 +58,7 @@ export interface Election {
   readonly ballot: string;
   readonly winner: string;
   readonly timeMs: number;
-  /** Only the winner knows the reason. Without it, the time is when a member first followed the winner. */
+  /** Why the election began. Null unless the winner reported it; `timeMs` is then when a member first followed it. */
   readonly reason: string | null;
 }
 
@@ -102,7 +102,7 @@ export interface Contender {
   readonly key: string;
   readonly token: number;
   readonly lease: string;
-  /** The start of the value. It is null if it was not read, and so is the time. */
+  /** The start of the contender's value, or null if the value was not read. */
   readonly value: string | null;
   readonly remainingMs: number | null;
 }
@@ -111,7 +111,10 @@ export interface Lock {
   readonly name: string;
   /** The most holders of a semaphore. Null for a plain lock. */
   readonly limit: number | null;
-  /** The first contenders, starting with the holders, and other locks on their leases. Empty if no holder is known. */
+  /**
+   * The first contenders, starting with the holders. `companions` are the other locks on a contender's lease. Empty if
+   * no holder is known.
+   */
   readonly queue: readonly (Contender & { readonly companions: readonly string[] })[];
   readonly holders: number;
   readonly waiters: number;

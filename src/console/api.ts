@@ -5,7 +5,7 @@ import type { Answers } from "./answers.ts";
 const TOKEN = "synod-console-token";
 /** The shortest pause between two reads of a view. A slow read makes it longer. */
 const REFRESH_MS = 1_000;
-/** So that a view recovers soon after a timeout. */
+/** The longest pause between two reads of a view, so that the view recovers soon after a timeout. */
 const LONGEST_PAUSE_MS = 5_000;
 
 /** The viewer may not see this, or no longer. */
@@ -17,7 +17,7 @@ export interface Polled<T> {
   readonly error?: string;
 }
 
-/** Moves the token out of the address. Unlike a cookie, storage belongs to one port. */
+/** Moves the access token from the URL to browser storage, which unlike a cookie is private to this port. */
 export function keepToken(): void {
   const [, token] = /^#token=([\w-]+)$/.exec(location.hash) ?? [];
   if (token === undefined) return;
@@ -31,12 +31,12 @@ export async function ask<Name extends keyof Answers>(
   signal: AbortSignal,
 ): Promise<Answers[Name]> {
   const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN) ?? "";
-  // A page on another local port can set so many cookies that the server refuses the request.
+  // Send no cookies: a page on another local port can set so many that the server refuses the request.
   const options = { headers: { authorization: `Bearer ${token}` }, credentials: "omit", signal } as const;
   const response = await fetch(`/console/api/${name}${queryText(query)}`, options).catch(() => {
     throw new Error("The command that serves this console does not answer. Start it again, and open its new link.");
   });
-  // Any web site can open a link with a wrong token, so other tabs get only one that works.
+  // Share the token with other tabs only once it works, because any web site can open a link with a wrong one.
   if (response.ok) localStorage.setItem(TOKEN, token);
   const body = await response.json();
   if (response.ok) return body;
@@ -80,7 +80,7 @@ export function usePoll<T>(
   return { ...state, isCurrent: state.subject === subject };
 }
 
-/** Never returns the answer to an earlier query. */
+/** Polls `/console/api/NAME`. After `query` changes, the result is empty until the new answer arrives. */
 export function useAnswer<Name extends keyof Answers>(
   name: Name,
   query: Query = {},

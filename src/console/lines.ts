@@ -10,12 +10,12 @@ export interface Row {
   readonly kind: "same" | "added" | "removed" | "gap";
 }
 
-/** Enough for the largest value in hex. Browsers limit the height of a list. */
+/** The most rows shown for a value, because browsers limit a list's height. The largest value fits in hex. */
 export const MAX_ROWS = 100_000;
 const HEX_BYTES = 16;
-/** Otherwise the spaces of deep JSON would grow with the square of its size. */
+/** The deepest indentation of JSON. Without a limit, the spaces would grow with the square of the nesting depth. */
 const MAX_INDENT = 20;
-/** A diff takes time proportional to the lines times the edits. */
+/** The limit on lines times edits in a diff, because its running time is proportional to that product. */
 const MAX_DIFF_WORK = 20_000_000;
 const MAX_EDITS = 2_000;
 
@@ -31,7 +31,7 @@ export function formatsOf(bytes: string): readonly [Format, ...Format[]] {
   }
 }
 
-/** One line more than `MAX_ROWS` means that the rest is missing. */
+/** Formats a value as lines. A result of more than `MAX_ROWS` lines has been truncated. */
 function linesOf(bytes: string, format: Format): string[] {
   if (format === "hex") return (bytes.match(new RegExp(`.{1,${HEX_BYTES}}`, "gs")) ?? []).map(hexLine);
   return format === "json" && formatsOf(bytes).includes("json")
@@ -88,7 +88,7 @@ export function diffRows(before: string, after: string, format: Format): Row[] |
   ]);
 }
 
-/** A browser takes seconds to lay out a megabyte in one row. */
+/** Splits a long row into several, because a browser takes seconds to lay out a megabyte in one row. */
 function wrap(row: Row): Row[] {
   return (row.text.match(/.{1,200}/gsu) ?? [""]).map((text, index) => ({
     ...row,

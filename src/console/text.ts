@@ -32,7 +32,7 @@ export function reveal(text: string): string {
   );
 }
 
-/** No two keys have the same text. */
+/** A key as text for display, escaped so that no two keys have the same text. */
 export function showKey(bytes: string): string {
   return reveal(textOf(bytes.replaceAll("\\", "\\\\"))).replace(/^ | $/g, "\\x20");
 }

@@ -8,7 +8,7 @@ export interface TreeRow {
   readonly depth: number;
   /** Null stands for the children that are not read yet. */
   readonly child: Child | null;
-  /** The name before this one. A read from there also finds a new key between the two. */
+  /** The previous sibling's name. A refresh reads from there, so that it finds keys inserted before this row. */
   readonly previous: string;
 }
 
@@ -20,7 +20,7 @@ export function merge(known: Level, from: string, part: Level): Level {
   const after = part.more ? known.children.filter(({ name }) => name > last) : [];
   return {
     children: [...known.children.filter(({ name }) => name < from), ...part.children, ...after],
-    // New keys may also lie behind the known ones, so only a read that reaches the end proves it.
+    // Ignore `known.more`, because keys may have been added after the known children since they were read.
     more: part.more,
     keys: part.keys,
   };
@@ -39,7 +39,7 @@ export function readsFor(levels: Levels, rows: readonly TreeRow[]): Map<string, 
   const reads = new Map<string, string>();
   for (const { parent, previous, child } of rows) {
     if (!reads.has(parent)) reads.set(parent, previous);
-    // An open folder that is empty has no row of its own children.
+    // Read each open folder too. An empty one has no child rows that would trigger its refresh.
     if (child?.isFolder && levels.has(child.name)) reads.set(child.name, "");
   }
   return reads;

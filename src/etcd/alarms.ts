@@ -25,7 +25,10 @@ export const ALARM_METHOD = unary(
   },
 );
 
-/** Forks show as `CORRUPT`. They fail no probe, because that would take the side with a quorum out of service. */
+/**
+ * The alarms for `alarm list`: those of `alarmsOf`, and `CORRUPT` for a forked log. Health probes ignore a fork,
+ * because they would otherwise take the members that still have a quorum out of service.
+ */
 export function listedAlarms(member: EtcdMember): readonly Alarm[] {
   return [...alarmsOf(member), ...forksOf(member).map(({ alarm }) => alarm)];
 }
@@ -58,7 +61,7 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
   if ((kind === undefined && type !== AlarmType.NONE) || action < AlarmAction.get || action > AlarmAction.deactivate)
     throw new EtcdError(Code.invalidArgument, "The request has an unknown action or type of alarm.");
   if (action === AlarmAction.get) {
-    // The side of a fork that has no quorum serves no read, but must show its alarm.
+    // Skip catching up if a forked log has cut this member off from the quorum. It must still list its alarm.
     if (member.health().live || forksOf(member).length === 0) await member.catchUpIfPossible();
     return listedAlarms(member).filter((each) => kind === undefined || each.kind === kind);
   }
@@ -74,7 +77,7 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
     const isFull = raised && hasCode(error, "SYNOD_ERR_BUSY") && member.host.alarms().length >= LIMITS.alarms.value;
     throw isFull ? new EtcdError(Code.resourceExhausted, "Too many alarms are raised. Disarm some first.") : error;
   });
-  // The client's next look at this member's health must show the change.
+  // Wait until this member has applied the change of alarms, so that the client's next health check shows it.
   await member.catchUp().catch(() => {});
   return raised || changed ? [alarm] : [];
 }

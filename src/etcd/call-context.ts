@@ -101,7 +101,7 @@ export class CallContext {
 
   read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
     if (this.callAuth.checkQuery(query) === null) return this.readAndConvert(query, consistency, unchanged);
-    // This member may not have applied the grant yet.
+    // Before denying the read, catch up and check again: this member may not have applied a new permission yet.
     const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
     return caughtUp.then(() => {
       const reason = this.callAuth.checkQuery(query);

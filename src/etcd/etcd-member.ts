@@ -41,7 +41,7 @@ export interface EtcdHost {
   readonly attributes: MemberAttributes;
   /** Null unless this member runs under `synod etcd`. */
   readonly memberRules: MemberRules | null;
-  /** Whether this member still lacks the id or the vote of its reservation. Clients must never see another id. */
+  /** Whether this member still lacks the id or vote that `member add` reserved. Clients must never see another id. */
   joining(): boolean;
   readonly logins: Logins;
   warn(message: string): void;
@@ -179,8 +179,8 @@ export class EtcdMember {
   }
 
   /**
-   * A serializable read works without a quorum. With one, it sees every write that this member has acknowledged. That
-   * also holds after a restart, when the log does not say whether its last votes were chosen.
+   * Waits until this member may serve a read. A serializable read works without a quorum. With one, it sees every write
+   * that this member has acknowledged, even after a restart, when the WAL does not say which last votes were chosen.
    */
   async catchUpFor(serializable: boolean): Promise<void> {
     if (!serializable) return this.catchUp();

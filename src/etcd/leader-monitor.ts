@@ -18,7 +18,9 @@ export class LeaderMonitor {
   readonly #streams = new Set<Call>();
   readonly #timer: NodeJS.Timeout;
   readonly #firstElection = Promise.withResolvers<void>();
-  /** Counts checks instead of time, so that a pause of this process does not count. */
+  /**
+   * Consecutive checks that found no leader. Unlike elapsed time, the count does not grow while the process is paused.
+   */
   #failedChecks = 0;
   #hadLeader = false;
   #wasReady = false;
@@ -68,7 +70,7 @@ export class LeaderMonitor {
   #check(): void {
     this.#wasReady ||= this.#member.health().ready;
     this.#hadLeader ||= this.#member.hasLeader;
-    // A member looks for a leader only after its replay.
+    // Time spent replaying the WAL does not count, because a member looks for a leader only afterwards.
     this.#failedChecks = this.#member.hasLeader || this.#member.host.replaying() ? 0 : this.#failedChecks + 1;
     if (this.#hadLeader || this.isCutOff) this.#firstElection.resolve();
     if (!this.isCutOff) return;

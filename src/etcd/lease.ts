@@ -72,7 +72,7 @@ async function revoke({ ID }: LeaseRequest, context: CallContext): Promise<objec
   return { header: context.member.header(revision) };
 }
 
-/** The state returns long lists in pages. Protobuf merges concatenated messages, so each page is encoded alone. */
+/** Serves `LeaseTimeToLive`. It encodes the keys page by page, since protobuf merges concatenated messages. */
 async function timeToLive(
   { ID, keys }: LeaseRequest & { readonly keys: boolean },
   context: CallContext,
@@ -87,7 +87,7 @@ async function timeToLive(
   }
   const header = context.member.header(page.revision);
   if (page.lease === null) return { header, ID, TTL: -1 };
-  // Log time lags behind the clock, so the real remaining time is always a little shorter.
+  // Subtract 1 ms before rounding: log time lags behind the clock, so a little less time really remains.
   const [TTL, grantedTTL] = [seconds(page.lease.remainingMs - 1), seconds(page.lease.ttlMs)];
   const head = encode(TIME_TO_LIVE_RESPONSE, { header, ID, TTL, grantedTTL });
   return [head, ...parts, encode(TIME_TO_LIVE_RESPONSE, { keys: page.keys })];

@@ -7,7 +7,7 @@ import { type Method, serverStream, unary } from "./method.ts";
 import { ServingStatus } from "./proto/maintenance.ts";
 import type { CallContext } from "./call-context.ts";
 
-/** How often a health watch looks for a change. It waits for nothing. */
+/** How often a gRPC health watch checks whether the member's health has changed. */
 const HEALTH_POLL_MS = 500;
 
 export const MAINTENANCE_METHODS: readonly Method[] = [
@@ -15,7 +15,7 @@ export const MAINTENANCE_METHODS: readonly Method[] = [
   ALARM_METHOD,
   // Compaction frees memory by itself, so there is nothing to defragment.
   unary(["etcdserverpb.Maintenance/Defragment", "maintenance/defragment", "Empty", "Empty"], async () => ({})),
-  // No release of etcd can read a member's directory.
+  // Every downgrade is refused, because no release of etcd can read synod's data directory.
   unary(["etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "Empty", "Empty"], () =>
     Promise.reject(etcdError("invalid downgrade target version")),
   ),

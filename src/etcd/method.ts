@@ -28,7 +28,7 @@ export interface Stream<Request> extends Partial<Omit<CallListener, "message">> 
   request(request: Request, bytes: Buffer): void;
 }
 
-/** No library for protobuf reads a longer message. */
+/** The largest message that protobuf libraries can read. */
 export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 /** A message that is produced only as fast as the client reads it. Its call keeps the memory that it has reserved. */
@@ -44,7 +44,7 @@ export class LongResponse {
   }
 }
 
-/** A message, or the parts of an encoded one. In those, the items of a list must follow each other. */
+/** A message, or its encoded parts. Parts with items of the same repeated field must be adjacent. */
 type Response = object | Uint8Array[];
 type Handler<Request> = (request: Request, context: CallContext) => Promise<Response | LongResponse>;
 type Run<Request> = (request: Request, context: CallContext, stream: OneRequest<Request>) => Promise<void>;
@@ -171,7 +171,7 @@ class OneRequest<Request> implements Stream<Request> {
     if (this.#bytes !== null) return;
     this.#bytes = bytes;
     const context = this.#context;
-    // A slow client can keep the call open long after this, but must not keep its seat.
+    // End the job at once to free its scheduler seat, because a slow client can keep the call open much longer.
     const failed = (error: unknown): void => {
       context.job.end();
       fail(context, error);
@@ -188,7 +188,7 @@ class OneRequest<Request> implements Stream<Request> {
     const { call, signal } = this.#context;
     const bytes = this.#bytes;
     if (bytes === null) return;
-    // The transport counts a request only until the first response, but the generator keeps it.
+    // Keep the request's memory charged: the transport stops at the first response, but the generator still holds it.
     call.account.hold(bytes);
     try {
       for await (const response of responses) {

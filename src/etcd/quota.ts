@@ -20,7 +20,7 @@ export async function refuseOverQuota(member: EtcdMember): Promise<never> {
   const { host } = member;
   if (!host.alarms().some(({ kind }) => kind === "NOSPACE")) {
     const command = encodeCommand({ type: "setAlarm", alarm: noSpaceAlarm(member), raised: true });
-    // If this fails, the next write over the quota tries again.
+    // Ignore a failure to raise the alarm, because the next write over the quota tries again.
     await new Promise((resolve) => host.service.write(command, resolve));
   }
   throw atLimit("etcdQuota", etcdError("mvcc: database space exceeded"));

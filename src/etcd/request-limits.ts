@@ -1,7 +1,7 @@
 import { LIMITS } from "../base/limits.ts";
 import { TRANSACTION_LIMITS, type TransactionLimits } from "../store/transactions/check.ts";
 
-/** A step with its condition and its alternative, as clients send them, has fewer fields than this. */
+/** The protobuf fields allowed per transaction step: enough for a compare, a success and a failure operation. */
 const FIELDS_PER_STEP = 16;
 
 export interface RequestOptions {

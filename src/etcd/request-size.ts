@@ -30,7 +30,7 @@ export function checkProtobufFields(type: Type, bytes: Uint8Array, maxFields = L
 /** Throws an `EtcdError` if a JSON text has too many values. Long strings are base64, so they add no values. */
 export function checkJsonFields(type: Type, text: string, maxFields = LIMITS.etcdFields.value): void {
   if (text.length <= maxFields) return;
-  // `split` can take half a second for a long text.
+  // Count values by the character before each. `split` could take half a second for a long text.
   const beforeValue = /[,[{]/g;
   for (let values = 1; beforeValue.test(text);) if (++values > maxFields) throw tooManyFields(type);
 }

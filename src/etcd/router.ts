@@ -41,7 +41,7 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       const method = BY_PATH.get(call.path);
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
       call.meter = member.metrics.calls.begin(method);
-      // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
+      // Refuse only after an election's time without a leader, because a dead leader's clients arrive mid-election.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
       const context = new CallContext(member, serviceFor(call.socket), call);
       assignFlow(context);

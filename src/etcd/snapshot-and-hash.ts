@@ -14,7 +14,7 @@ import type { CallContext } from "./call-context.ts";
 
 /** An export keeps the member from freeing deleted keys, so we limit the number and duration of exports. */
 const MAX_EXPORTS = LIMITS.exports.value;
-/** The member cannot free deleted data during an export. At 20 Mbit/s, this time allows for 1.4 GiB. */
+/** The time limit of a snapshot or hash, during which deleted data cannot be freed. It fits 1.4 GiB at 20 Mbit/s. */
 const EXPORT_MS = 10 * 60_000;
 
 /** The methods that read all keys with their history. The caller must be allowed to back up or read all keys. */
@@ -64,7 +64,7 @@ class Export {
 
   /** Throws "too many requests" if the member runs too many exports. */
   static async start(context: CallContext): Promise<Export> {
-    // If the member has a quorum, it caught up before it admitted the call.
+    // A local read is enough: if the member has a quorum, it caught up before it admitted the call.
     const backup = await context.service.backup("keyspace", "local");
     if (context.member.exports < MAX_EXPORTS && !context.signal.aborted) return new Export(context, backup);
     backup.release();

@@ -7,7 +7,7 @@ import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 import { countOperations } from "../store/transactions/check.ts";
 
 const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
-/** A session refuses writes once its results and their steps reach `MAX_SESSION_WINDOW`. All clients would suffer. */
+/** The most transaction steps in a session's window. At `MAX_SESSION_WINDOW`, it would refuse all clients' writes. */
 const MAX_STEPS = MAX_SESSION_WINDOW - WINDOW;
 /** A session is replaced long before the cluster could end it for being idle. */
 const MAX_AGE_MS = DEFAULT_STATE_LIMITS.sessionIdleMs / 2;

@@ -42,7 +42,7 @@ export function connect(url: URL, { lookup = clientLookup, unix = false, tls }: 
 /** Resolves once the server is checked. Destroys the socket if it fails first, or if `signal` aborts. */
 export async function connected(url: URL, route: Route, signal: AbortSignal): Promise<Socket> {
   const socket = connect(url, route).setNoDelay();
-  // An error can arrive before a request has taken over the socket.
+  // Keep a socket error from crashing the process before a request has added its own error listener.
   socket.on("error", () => {});
   try {
     await once(socket, socket instanceof TLSSocket ? "secureConnect" : "connect", { signal });

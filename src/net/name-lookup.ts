@@ -100,7 +100,7 @@ export class NameLookup {
 function asSocketOption(find: (host: string) => Promise<readonly string[]>): LookupFunction {
   return async (host, { all }, callback) => {
     const addresses = await find(host).catch((error: unknown) => error as Error);
-    // In Jest's sandbox, the errors of Node.js are no instances of `Error`.
+    // Detect an error by its `message`, because in Jest's sandbox, Node's errors are not instances of `Error`.
     if ("message" in addresses) return callback(addresses, "");
     const found = addresses.map((address) => ({ address, family: isIP(address) }));
     if (all === true) callback(null, found);

@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { type Address, linkTo, parseAddress } from "../address.ts";
 import { parseKey, showKey } from "../text.ts";
 
-/** The pause between two keystrokes of a person. */
+/** How long the search box waits after a keystroke before it searches. */
 const TYPING_MS = 200;
 
 /** Edits the prefix in the address. */

@@ -4,7 +4,7 @@ import { followStream } from "../../client/admin/event-stream.ts";
 import type { Election } from "../answers.ts";
 
 const MAX_ELECTIONS = 100;
-/** Several heartbeats of the stream. A tunnel to a lost machine never closes by itself. */
+/** Drop an event stream after this much silence (several heartbeats). A tunnel to a lost machine never closes. */
 const IDLE_MS = 60_000;
 
 /** Collects the elections from the events of all members, because each one forgets its events when it restarts. */

@@ -6,7 +6,7 @@ import { keyAfter } from "../../store/key-range.ts";
 import { type Reader, under } from "./reader.ts";
 
 const SLASH = 0x2f;
-/** Each step finds at least one child, so one level fills the browser's list. */
+/** The limits for listing a folder. Each step finds at least one child, so there are enough to fill the screen. */
 const LEVEL = { steps: 40, children: 100, read: { limit: 32, only: "keys" } } as const;
 const SPACE = { steps: 100, children: 20_000, read: { limit: 500 } } as const;
 
@@ -61,7 +61,7 @@ function sizeFrom(sample: readonly RangeItem[], keys: number): Size {
   return { keys, bytes: Math.round((bytes * keys) / (sample.length || 1)), isEstimate: sample.length < keys };
 }
 
-/** Jumps over each folder that fills a whole read. So the work does not depend on the number of keys. */
+/** Lists the children of a prefix. Skips the rest of a folder that fills a read, so large folders cost no more. */
 async function walk(reader: Reader, prefix: ByteString, from: ByteString, plan: Plan): Promise<Walk> {
   if (!reader.mayRead(prefix)) return walkRoots(reader, prefix, from, plan);
   const children: Sampled[] = [];
@@ -87,7 +87,7 @@ async function walk(reader: Reader, prefix: ByteString, from: ByteString, plan: 
   return { children, more: true };
 }
 
-/** Above the viewer's permissions, the readable prefixes are the folders. */
+/** Like `walk`, for a prefix that the viewer may read only in part. Each readable prefix below it is a folder. */
 async function walkRoots(reader: Reader, prefix: ByteString, from: ByteString, plan: Plan): Promise<Walk> {
   const names = reader.partsOf(prefix).filter((name) => name >= from);
   const children = await reader.map(names.slice(0, plan.steps), async (name) => {

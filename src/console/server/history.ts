@@ -19,7 +19,7 @@ export async function readValue(reader: Reader, key: Uint8Array, revision: numbe
   return { base64: Buffer.from(item.value).toString("base64") };
 }
 
-/** Each version leads to the one before it. A watch would have to scan the changes of all keys instead. */
+/** Lists a key's versions backwards from `revision`, with one read each. A watch would scan all keys' changes. */
 async function versionsFrom(reader: Reader, key: Uint8Array, revision: number, limit: number): Promise<Versions> {
   const versions: Version[] = [];
   try {

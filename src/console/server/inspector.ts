@@ -4,7 +4,7 @@ import { byteStringOf, keyFromText } from "../../store/key.ts";
 import { memberAt, type Node, whyNobody } from "./members.ts";
 import { Reader, type Source } from "./reader.ts";
 
-/** The members check every read themselves, so old permissions cannot reveal anything. */
+/** How long the viewer's permissions are cached. Stale ones reveal nothing, because members check every read. */
 const PERMISSIONS_MS = 5_000;
 
 /** The console's connection to a cluster. It opens on first use, with the credentials of this process. */
@@ -17,7 +17,7 @@ export class Inspector {
     this.#nodes = nodes;
   }
 
-  /** The prefixes are byte strings. */
+  /** Who the viewer is, and the prefixes that it may read, as byte strings. */
   async permissions(): Promise<Pick<OwnPermissions, "principal" | "read">> {
     if (this.#permissions === undefined || performance.now() - this.#permissions.atMs > PERMISSIONS_MS)
       this.#permissions = {
@@ -43,7 +43,7 @@ export class Inspector {
     await this.#connected?.client.calls.close();
   }
 
-  /** Members come and go, but a client keeps its endpoints. */
+  /** The client for reads. It is replaced when the members change, because a client's endpoints are fixed. */
   #source(): Source {
     const endpoints = this.#nodes()
       .map(({ url }) => url)
@@ -51,7 +51,7 @@ export class Inspector {
     if (this.#connected?.endpoints !== endpoints) {
       void this.close();
       this.#connected = { endpoints, client: new RawClient({ endpoints: [endpoints] }) };
-      // The console itself shows an outage.
+      // Silence the client's warnings, because the console's page already shows an outage.
       this.#connected.client.calls.events.on("warning", () => {});
     }
     return this.#connected.client;

@@ -5,7 +5,7 @@ import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { rangeAfter } from "../../store/key-range.ts";
 import { BUDGET, type Reader, under } from "./reader.ts";
 
-/** A search for leases skips no folder among this many leased keys. */
+/** With more leased keys than this left to read, `scan` skips the rest of each large folder. */
 export const MAX_SCANNED = 10_000;
 /** The most leases that one request reads one by one. */
 export const MAX_LEASES = 500;
@@ -28,7 +28,10 @@ export async function scanForLeases(reader: Reader, prefix: ByteString): Promise
   };
 }
 
-/** Among too many keys, it reads only the start of each large folder. So no folder hides those behind it. */
+/**
+ * Lists the leased keys of a prefix. Beyond `MAX_SCANNED` keys it reads only the start of each large folder, so that it
+ * also reaches the later folders.
+ */
 async function scan(reader: Reader, prefix: ByteString, pages: number): Promise<Found> {
   const items: RangeItem[] = [];
   let [range, revision, hasSkipped] = [under(prefix), 0, false];
@@ -41,7 +44,7 @@ async function scan(reader: Reader, prefix: ByteString, pages: number): Promise<
     const skips = page.count > MAX_SCANNED && folder.length > prefix.length;
     range = skips ? { ...range, start: under(folder).end } : rangeAfter(range, page.items.at(-1)?.key);
     hasSkipped ||= skips;
-    // The caller needs the other half of the budget for what the search has found.
+    // Stop at half of the read budget, because the caller needs the rest to look up what the scan has found.
   } while (--pages > 0 && reader.spent.bytes < BUDGET.bytes / 2);
   return { items, more: true };
 }
@@ -54,7 +57,7 @@ function sharedFolder(items: readonly RangeItem[]): ByteString {
   return first.slice(0, first.slice(0, length).lastIndexOf("/") + 1);
 }
 
-/** Only a reader of all keys may list leases. Others find them through their own keys, as a search by prefix does. */
+/** Lists the leases of the readable keys under `prefix`. Listing all leases directly needs access to all keys. */
 export async function readLeases(reader: Reader, prefix: ByteString): Promise<Leases> {
   if (prefix === "" && reader.mayRead("")) {
     const { leases, more } = await reader.read<"leases">({ type: "leases" });
@@ -66,7 +69,7 @@ export async function readLeases(reader: Reader, prefix: ByteString): Promise<Le
   return { leases: leases.filter((lease) => lease !== null), more: more || leases.length < ids.length };
 }
 
-/** A viewer with permissions on some prefixes learns only of the keys that a search of `prefix` finds. */
+/** One lease and its keys. A viewer who may not read all keys gets only those that a scan of `prefix` finds. */
 export async function readLease(reader: Reader, id: LeaseId, prefix: ByteString): Promise<LeaseKeys> {
   if (reader.mayRead("")) {
     const { lease, keys, more } = await reader.read<"lease">({ type: "lease", id, keys: true });

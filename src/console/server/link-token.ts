@@ -13,7 +13,7 @@ const NO_TOKEN = "Open the full link that the command printed, with its token.";
  */
 export class LinkToken {
   readonly #token = randomBytes(BYTES).toString("base64url");
-  /** A secret of its own, so that another local server that receives the cookie cannot rebuild the link. */
+  /** The cookie's value. It differs from the token, so another local server that gets it cannot rebuild the link. */
   readonly #cookie = randomBytes(BYTES).toString("base64url");
 
   /** The link to print for the server at this address. */
@@ -26,7 +26,10 @@ export class LinkToken {
     return `${url}#token=${this.#token}`;
   }
 
-  /** Accepts no cookie, because a browser also sends that to the servers of other users on this machine. */
+  /**
+   * Throws unless the `Authorization` header has the token. The cookie is not enough, because a browser also sends it
+   * to the servers of other users on this machine.
+   */
   requireInHeader({ headers }: FastifyRequest): void {
     if (!this.#isToken(headers.authorization?.replace(/^Bearer /, "")))
       throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", NO_TOKEN);

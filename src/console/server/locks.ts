@@ -29,7 +29,7 @@ export async function readLocks(reader: Reader, prefix: ByteString): Promise<Loc
   const all = queuesIn(found.items, isCovered);
   const entries = [...Map.groupBy(all, (queue) => groupNameOf(queue) ?? queue).values()];
   const listed = entries.slice(0, MAX_LOCKS).flat();
-  // A search that stopped early may have missed a holder.
+  // If the search for locks stopped early, it may have missed a holder, so read each listed lock's queue again.
   const queues = found.more ? await readAgain(reader, listed) : listed;
   const plain = queues.filter((queue) => groupNameOf(queue) === null);
   const holdersFirst = [
@@ -69,7 +69,7 @@ function lockOf(
   };
 }
 
-/** All keys of one worker have the same lease. */
+/** Describes a group of workers from its lock queues. Keys with the same lease belong to the same worker. */
 function groupOf(name: string, queues: readonly Queue<RangeItem>[], known: Known, isWhole: boolean): WorkerGroup {
   const places = queues.flatMap(({ part, contenders, holders }) =>
     contenders.map((item) => ({
@@ -96,7 +96,7 @@ async function findContenders(reader: Reader, prefix: ByteString): Promise<Found
   return second.more ? { items: [...first.items, ...second.items], more: true } : second;
 }
 
-/** Every contender has a lease. So among many leased keys, a few leases are the shorter way to the locks. */
+/** Finds lock keys by listing each lease's keys. That is cheaper than a scan if few leases hold many keys. */
 async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> {
   const { leases, revision } = await reader.read<"leases">({ type: "leases" });
   if (leases.length > MAX_LEASES) return { items: [], more: true };
@@ -105,7 +105,7 @@ async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> 
     return { more, keys: keys.filter((key) => lockNameOf(key, id) !== null && byteStringOf(key).startsWith(prefix)) };
   });
   const keys = lists.flatMap((list) => list.keys);
-  // The revision leaves out new workers, whose predecessors may be missing.
+  // Read at the revision of the lease list. A newer contender could otherwise appear without those ahead of it.
   const pages = await reader.map(keys.slice(0, MAX_LEASES), (key) =>
     reader.range(oneKey(key), { limit: 1, only: "keys", revision }),
   );
@@ -115,7 +115,7 @@ async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> 
   };
 }
 
-/** A queue is empty if it lies among too many leased keys, or if the budget is spent. */
+/** Rereads each lock's queue. One with over `MAX_SCANNED` keys, or beyond the read budget, comes back empty. */
 async function readAgain(reader: Reader, queues: readonly Queue<RangeItem>[]): Promise<Queue<RangeItem>[]> {
   const read = await reader.map(queues, async ({ lock }) => {
     const { items, more } = await reader.range(queueRange(lock), {

@@ -7,7 +7,7 @@ import { describeHealth } from "../../client/admin/describe-health.ts";
 import { patience, SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
 import { orAborted } from "../../base/time/abort-signals.ts";
 
-/** On a fast link, a slower member is shown without numbers, so that a paused one does not stall the view. */
+/** How long to wait for a member on a fast link. It is then shown without numbers, so it cannot stall the view. */
 const CALL_MS = 3_000;
 
 /** The process of a member. */
@@ -45,7 +45,7 @@ export function whyNobody(errors: readonly unknown[]): unknown {
 /** Each member reports its own health and links, which needs no quorum. Only the lag comes from the leader. */
 export async function readMembers(nodes: readonly Node[]): Promise<Omit<Cluster, "elections">> {
   const { answers } = await askAll(nodes, async (url) => ({ url, ...(await memberAt(url).status()) }));
-  // A ready follower counts too, because the way from here to the leader may be broken.
+  // Learn the leader from the ready member with the highest ballot, because we may not reach the leader itself.
   const [witness] = answers.filter(({ health }) => health.ready).sort((a, b) => compareBallots(b.ballot, a.ballot));
   const listed =
     witness &&

@@ -8,7 +8,7 @@ import { sizeOf } from "../../store/read-range.ts";
 /** A request of the console starts no further batch of reads after this much. */
 export const BUDGET = { reads: 1_500, bytes: 8 * 2 ** 20 };
 const BATCH = 8;
-/** The viewer then gets a stale answer with a warning, and the next request tries again. */
+/** The timeout for confirming the revision with a quorum. After it, the viewer gets a stale answer and a warning. */
 const QUORUM_MS = 2_000;
 
 /** The part of a client that cannot write. */

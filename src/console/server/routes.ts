@@ -85,7 +85,7 @@ function handlersOf(
   const reading =
     <T>(read: (reader: Reader, call: Call) => Promise<T>) =>
     async (call: Call) => {
-      // Without a quorum this takes seconds, which must not add up in the queue.
+      // Create the reader outside `serially`: without a quorum that takes seconds, which would add up in the queue.
       const reader = await inspector.reader(call.signal);
       return { ...(await call.serially(() => read(reader, call))), isStale: reader.isStale };
     };
@@ -114,7 +114,7 @@ function handlersOf(
   };
 }
 
-/** The file has no cluster data, so it needs no token. */
+/** Sends the console's HTML page. It contains no cluster data, so it needs no token. */
 function sendConsole({ host }: FastifyRequest, reply: FastifyReply): FastifyReply {
   const html = readBuiltFile("console.html").toString();
   const hashOf = (element: RegExp): string =>
@@ -127,7 +127,7 @@ function sendConsole({ host }: FastifyRequest, reply: FastifyReply): FastifyRepl
     `style-src ${hashOf(/<style>(.*?)<\/style>/s)}`,
     "img-src data:",
     "font-src data:",
-    // The other routes of this server can kill members.
+    // Let the page call only the console's API, because other routes of this server can kill members.
     `connect-src http://${host}/console/api/`,
     "base-uri 'none'",
     "form-action 'none'",

@@ -17,7 +17,7 @@ export async function readWatches(nodes: readonly Node[]): Promise<Answers["watc
   return { clients: clients.sort((a, b) => b.count - a.count), more: answers.some(({ more }) => more), missing };
 }
 
-/** `KeyRange` explains the notation. */
+/** Classifies a watch as a key, a prefix or a range. `start` and `end` are as in `KeyRange`. */
 function rangeOf(start: string, end: string): WatchedRange {
   if (end === "") return { kind: "key", start, end: null };
   if (start === "\0" && end === "\0") return { kind: "prefix", start: "", end: null };

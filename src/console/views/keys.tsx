@@ -28,7 +28,7 @@ export function Keys({ address, viewer }: ViewProps) {
   );
 }
 
-/** Reads only the rows in view, again and again. So neither the number of keys nor of writes adds to its cost. */
+/** The tree of keys. It polls only the rows in view, so its cost does not grow with the number of keys or writes. */
 function Tree({ address }: { readonly address: Address }) {
   const { prefix = "", key = "" } = address;
   const [levels, setLevels] = useState(() => openedTo(prefix, key));

@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export function Members() {
   const polled = useAnswer("members");
-  // Old health would be a lie, unlike an old value.
+  // Unlike other views, hide the last answer after an error, because outdated health would mislead.
   if (polled.error !== undefined || polled.data === undefined) return <Notices of={{ ...polled, data: undefined }} />;
   const { leader, members, elections } = polled.data;
   return (

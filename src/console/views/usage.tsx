@@ -35,7 +35,7 @@ export function Usage({ address, viewer }: ViewProps) {
   );
 }
 
-/** This reads values, so it does not repeat by itself. */
+/** The space used by each folder. It is fetched once and not polled, because measuring it reads values. */
 function ByPrefix({ address: { prefix = "" }, viewer }: ViewProps) {
   const polled = useAnswer("space", { prefix }, true);
   if (polled.data === undefined) return <Notices of={polled} />;

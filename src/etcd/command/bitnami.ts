@@ -17,7 +17,7 @@ export function followBitnami(given: Given, env: NodeJS.ProcessEnv): void {
       throw badRequest(`${variable} is refused. Restore a snapshot with synod import.`);
   const allowNone = env["ALLOW_NONE_AUTHENTICATION"] ?? "";
   const hasPassword = [...given.entries.keys()].some((name) => name.startsWith("root-password"));
-  // An empty Secret must not open the port.
+  // Refuse an empty root password, as from an empty Secret, because the member would run without authentication.
   for (const variable of ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"])
     if (env[variable] === "" && !hasPassword && !YES.test(allowNone))
       throw badRequest(`${variable} is empty. Give it a value, or set ALLOW_NONE_AUTHENTICATION=yes.`);

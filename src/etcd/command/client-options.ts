@@ -4,7 +4,7 @@ import { DEFAULT_CLIENT_URL } from "../defaults.ts";
 import { defined, type Given } from "./given-options.ts";
 import type { OptionName } from "./option-table.ts";
 
-/** The dates in a certificate end with the year 9999. */
+/** The limit for `--self-signed-cert-validity`, because a certificate's dates cannot go beyond the year 9999. */
 const MAX_VALIDITY_YEARS = 1_000;
 
 /** The ports for clients. */

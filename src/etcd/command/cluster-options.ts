@@ -14,13 +14,13 @@ import { dialAddress } from "./urls.ts";
 export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
   // `--initial-cluster` lists this member under `--name`, which may differ from the name stored in its directory.
   const peerUrls = ownPeerUrls(given, given.text("name") ?? "default");
-  // As in etcd, a member with data ignores its list, which may be years old.
+  // As in etcd, a member with data ignores `--initial-cluster`, which may be years old.
   const hasCluster = belongsToCluster(data);
   const members = hasCluster ? new Map([[name, peerUrls]]) : initialCluster(given, name);
   const existing = hasCluster || given.text("initial-cluster-state") === "existing";
-  // etcdctl prints other unstarted members without a name.
+  // Drop nameless entries, which `etcdctl member add` prints for other unstarted members.
   if (existing) members.delete("");
-  // With learners, a cluster can outgrow a list of initial members. A new member needs only some of its members.
+  // With learners, `--initial-cluster` can exceed `MAX_MEMBERS`. Truncate it: a joining member needs only some peers.
   const others = [...members.keys()].filter((peer) => peer !== name);
   if (existing) for (const peer of others.slice(MAX_MEMBERS - 1)) members.delete(peer);
   const maxLearners = given.number("max-learners");
@@ -60,7 +60,7 @@ function otherAddresses(given: Given): string[] {
     members.delete(given.text("name") ?? "default");
     return [...members.values()].slice(0, MAX_MEMBERS).map((urls) => dialAddress(urls));
   } catch {
-    // A member with data starts even if its list is malformed.
+    // A member with data starts even if `--initial-cluster` is malformed.
     return [];
   }
 }

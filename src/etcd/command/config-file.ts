@@ -53,7 +53,7 @@ function parseYaml(path: string): unknown {
     if (documents.length > 1) throw new Error("it has several YAML documents");
     return documents[0] ?? {};
   } catch (error) {
-    // Further lines quote the file, which can hold a password.
+    // Show only the error's first line, because the others quote the file, which can hold a password.
     throw badRequest(`Cannot read the configuration file ${path}: ${(error as Error).message.split("\n")[0]}.`);
   }
 }

@@ -10,7 +10,7 @@ import { isMemberName } from "../../paxos/ids.ts";
 export function dataDir(given: Given, name: string): string {
   const data = given.text("data-dir") ?? `${name}.etcd`;
   refuseDirectoryAboveData(data, "--data-dir");
-  // After an import, the start command can still name etcd's old WAL.
+  // Ignore `--wal-dir` once synod has data, because after an import it can still name etcd's old WAL.
   const wal = hasSynodData(data) ? undefined : given.text("wal-dir");
   const found = [data, wal].find((directory) => directory !== undefined && hasEtcdData(directory));
   if (found === undefined) return data;
@@ -29,7 +29,7 @@ export function keptName(given: Given, name: string, data: string): string {
   return kept;
 }
 
-/** Null if the file is unusable. The start then reports why. */
+/** The member's name from its identity file. Null if that file is unusable, which the member reports as it starts. */
 function storedName(data: string): string | null {
   try {
     const { name } = JSON.parse(readFileSync(join(data, IDENTITY_FILE), "utf8")) as { name?: unknown };

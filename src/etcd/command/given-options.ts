@@ -14,7 +14,7 @@ export function suggestion(name: string): string {
   return meant === undefined ? "" : ` Did you mean ${meant}?`;
 }
 
-/** The option about security from which an unknown name differs by a typo. */
+/** The security option of which the unknown `name` is probably a typo, if any. */
 export function misspelledSecurity(name: string): OptionName | undefined {
   const meant = findOption(nearest(name, Object.keys(OPTIONS).filter(isAboutSecurity)) ?? "");
   return meant !== undefined && editDistance(name, meant) <= Math.min(2, meant.length / 4) ? meant : undefined;

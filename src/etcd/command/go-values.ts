@@ -1,6 +1,6 @@
 import { parseDuration } from "../../base/input/go-duration.ts";
 
-/** A list is a text with commas. An array names the allowed texts. */
+/** The type of an option's value. An array lists the allowed values. Comma-separated lists are of kind "text". */
 export type Kind = "text" | "boolean" | "integer" | "duration" | readonly string[];
 
 /** In Go's flags, a leading zero means octal, and underscores can separate digits. */

@@ -6,7 +6,7 @@ export interface EtcdOption {
   readonly treatment: "honoured" | "needless" | "refused";
   /** Its effect, or why it has none, or why it is refused. */
   readonly text: string;
-  /** Values that ask for nothing, so that even a refused option passes with them. The empty text always does. */
+  /** Values with which even a refused option is accepted, such as "false". The empty text always is. */
   readonly harmless: readonly string[];
 }
 
@@ -14,12 +14,12 @@ export function honoured(kind: Kind, text: string): EtcdOption {
   return { kind, treatment: "honoured", text, harmless: [] };
 }
 
-/** The member starts, and logs one line. An option that protects a port is never needless. */
+/** An option that synod ignores, with one log line. Never use this for an option that protects a port. */
 export function needless(kind: Kind, text: string): EtcdOption {
   return { kind, treatment: "needless", text, harmless: [] };
 }
 
-/** The member does not start. A switch passes while it is off, unless `harmless` says otherwise. */
+/** An option that prevents the start, unless its value is in `harmless`. By default, a boolean may be false. */
 export function refused(kind: Kind, text: string, harmless = kind === "boolean" ? ["false"] : []): EtcdOption {
   return { kind, treatment: "refused", text, harmless };
 }

@@ -59,7 +59,7 @@ function pair(cert: string | undefined, key: string | undefined): { cert: string
   return cert === undefined || key === undefined ? undefined : { cert, key };
 }
 
-/** A single plain URL would let anybody act as a member, whatever the certificates say. */
+/** Throws unless all peer URLs' schemes match the transport. With TLS, one plain URL would let anybody be a peer. */
 function checkSchemes(given: Given, hasTls: boolean, isUnix: boolean): void {
   const lists = [
     ["listen-peer-urls", given.list("listen-peer-urls") ?? DEFAULT_URLS],

@@ -7,7 +7,7 @@ import { isAboutSecurity } from "./option.ts";
 import { OPTIONS } from "./option-table.ts";
 import { addVariables } from "./variables.ts";
 
-/** The options that etcd lacks. No file for etcd has them, so they count beside such a file. */
+/** The options that only synod has. They apply even with `--config-file`, since no file written for etcd has them. */
 const OWN_OPTION = /^(root-password|memory-mib)/;
 
 /** Reads flags, variables and file as etcd does. Throws `SYNOD_ERR_BAD_REQUEST`, also for a refused option. */
@@ -23,7 +23,7 @@ export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Gi
   return given;
 }
 
-/** As in etcd, the file replaces flags and variables. But it may not drop one about security. */
+/** As in etcd, `--config-file` replaces all flags and variables. Throws if that would drop a security option. */
 function replaceByFile(direct: Given, path: string): Given {
   const given = readConfigFile(path);
   given.warnings.push(...direct.warnings);

@@ -13,7 +13,7 @@ const HEARTBEATS = 5;
 export function timeOptions(given: Given): Partial<NodeOptions> {
   const heartbeat = positive(given, "heartbeat-interval");
   const election = positive(given, "election-timeout");
-  // etcd allows heartbeats that are faster than our clock ticks.
+  // Raise the heartbeat interval to at least one tick of our clock. etcd allows shorter ones.
   const { tickMs } = DEFAULT_TIMINGS;
   const heartbeatMs = Math.max(heartbeat ?? DEFAULT_TIMINGS.heartbeatMs, tickMs);
   const usualElectionMs = Math.max(DEFAULT_TIMINGS.electionTimeoutMs, HEARTBEATS * heartbeatMs);

@@ -41,7 +41,7 @@ export async function reachHead(
   try {
     return { ...contender, lease, revision: await waitUntilFirst(context, queue, contender) };
   } catch (error) {
-    // If this fails too, the key is deleted when its lease ends.
+    // Leave the queue. If that fails too, the contender's key is deleted when its lease ends.
     await leave(context, contender).catch(() => {});
     throw error;
   }
@@ -70,7 +70,10 @@ async function join(context: CallContext, key: Uint8Array, lease: LeaseId, value
   return { key, createRevision: (read?.type === "range" ? read.items[0]?.createRevision : undefined) ?? 0 };
 }
 
-/** One read finds both the contender and its predecessor, so a contender whose lease has ended never wins. */
+/**
+ * Waits until the contender is first in the queue. One read finds both the contender and its predecessor, so a
+ * contender whose lease has ended never wins.
+ */
 async function waitUntilFirst(
   context: CallContext,
   queue: KeyRange,

@@ -110,11 +110,11 @@ async function compact(request: { readonly revision: Long }, context: CallContex
     await context.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
   } catch (error) {
     if (!request.revision.isZero() || !hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
-    // etcd accepts revision 0 before the first compaction. It changes nothing.
+    // Like etcd, accept a compaction at revision 0 as a no-op, but only if nothing has been compacted yet.
     await context.member.catchUp();
     if (context.member.host.compactRevision() > 0) throw error;
   }
-  // The client's next watch on this member must find the history compacted.
+  // Wait until this member has applied the compaction, so that the client's next watch here sees it.
   await context.member.catchUp().catch(() => {});
   return { header: context.member.header() };
 }

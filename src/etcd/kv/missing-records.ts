@@ -88,7 +88,7 @@ export class StepRecords {
     const parts = order === undefined ? await this.#findParts() : (this.#sorted ??= await this.#sort(order));
     let left = unsorted.limit || Infinity;
     for (const { start, end, revision } of parts) {
-      // At the limit, one further record shows that there are more.
+      // Once the request's limit is reached, read one more record, to learn whether to set `more`.
       const limit = left === Infinity ? 0 : Math.max(left, 1);
       const query = { ...unsorted, start, end, revision, limit, readsHeld: true } as const;
       for (let cursor: Cursor | null = { query, chunkItems: FIRST_CHUNK_ITEMS }; cursor !== null;) {
@@ -112,10 +112,13 @@ export class StepRecords {
     return all;
   }
 
-  /** One part for each key, so that the values need not fit in memory. The cost of a transaction bounds the keys. */
+  /**
+   * Sorts the step's records, and returns a one-key range for each, so that the values can be read later and need not
+   * fit in memory. The limit on a transaction's cost bounds the number of keys.
+   */
   async #sort(order: RangeOrder): Promise<SeenPart[]> {
     const { order: _order, only: _only, limit, ...query } = this.#query;
-    // A view of a key would keep its value in memory.
+    // Copy the key, because it shares a buffer with the value and would keep that in memory.
     const keep = (item: RangeItem): RangeItem => ({
       ...(order.by === "value" ? item : withoutValue(item)),
       key: new Uint8Array(item.key),

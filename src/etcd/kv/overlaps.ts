@@ -2,7 +2,7 @@ import { partialSort } from "../../store/partial-sort.ts";
 import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../../store/key-range.ts";
 import type { Steps } from "../../store/steps.ts";
 
-/** A range whose bounds are ranks, so that a comparison is cheap however long the keys are. */
+/** A key range whose bounds are positions in a sorted list of keys, so that comparing is cheap for long keys too. */
 export interface Span {
   from: number;
   to: number;

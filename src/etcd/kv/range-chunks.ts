@@ -5,7 +5,7 @@ import type { RangeItem } from "../../store/records.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
 
-/** The size of the records is unknown at first, so chunks start small, as in etcd. */
+/** The records in a range's first chunk. Their size is still unknown, so chunks start small, as in etcd. */
 export const FIRST_CHUNK_ITEMS = 10;
 /** Reading and encoding a chunk takes about a millisecond (rule 26, bounded work). */
 const CHUNK_ITEMS = 500;

@@ -63,7 +63,10 @@ function takeAsChunk(parts: Uint8Array[]): Uint8Array[] {
   return asField(STREAM_RESPONSE, "range_response", parts.splice(0));
 }
 
-/** A count needs no chunks. A sort target without an order, which etcd accepts, needs all records at once. */
+/**
+ * Answers a streamed range with a single chunk. That suits a count, and a sort target without an order, which etcd
+ * accepts and which needs all records at once.
+ */
 async function asOneChunk(request: RangeRequest, context: CallContext): Promise<object> {
   const response = await range(request, context);
   context.job.freeSeat();
@@ -90,14 +93,17 @@ async function sortedResponse(
   return responseOfAnySize(context.job, header, query, { ...first, ...whole, type: "range" });
 }
 
-/** A gRPC message begins with its length. So the range is read twice: to measure it, and as the client takes it. */
+/**
+ * Sends a large range without holding it in memory. A gRPC message begins with its length, so the range is read twice:
+ * to measure it, and as the client takes it.
+ */
 async function longResponse(
   context: CallContext,
   query: RangeOperation,
   header: object,
   count: number,
 ): Promise<object> {
-  // If all calls measured at once, they would also begin to send at once, and most would find no memory.
+  // Limit how many long ranges run at once. Otherwise all would begin to send together, and most find no memory.
   await context.job.takeSeat();
   const head = encode(RANGE_RESPONSE, { header });
   const kept = [head];
@@ -138,7 +144,7 @@ async function* partsOf(
   yield [tail];
 }
 
-/** A client that asks for the newest revision does not expect "compacted". It does retry a read after `UNAVAILABLE`. */
+/** Turns "compacted" into `UNAVAILABLE`, which clients retry. A read of the newest revision expects no "compacted". */
 function retryIfCompacted(error: unknown): never {
   if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
   throw new EtcdError(Code.unavailable, "A compaction overtook this read. Try again.");

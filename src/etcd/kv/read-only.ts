@@ -35,7 +35,7 @@ export async function runReadOnly(
     return await runAt(context, transaction, revision);
   } catch (error) {
     const wasOvertaken = hasCode(error, "SYNOD_ERR_COMPACTED") && Number(error.details?.["compactRevision"]) > revision;
-    // Run it through the log instead, where no compaction can happen between the reads.
+    // A compaction came between the reads. Run the transaction through the log instead, where that cannot happen.
     if (wasOvertaken) return transact(context, transaction);
     throw error;
   }

@@ -45,7 +45,7 @@ function toFilter(request: Proto.RangeRequest): RevisionFilter | null {
   return { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
 }
 
-/** A negative maximum excludes every key. So does a maximum of 1, which is the revision of an empty store. */
+/** Converts a filter such as `max_mod_revision`. A negative one excludes every key, so it becomes 1, which does too. */
 function toMaximum(revision: Long): number {
   return revision.isNegative() ? 1 : toCount(revision);
 }

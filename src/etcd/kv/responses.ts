@@ -36,10 +36,10 @@ export function keyValues(items: readonly RangeItem[]): object[] {
   return items.map((item) => keyValue(item.key, item));
 }
 
-/** A new writer doubles its buffer many times, which leaves several times the size of a range as garbage. */
+/** One protobuf writer for all ranges. A new one would double its buffer many times, and leave much garbage. */
 const recordWriter = protobuf.Writer.create();
 
-/** A response that has only these records, in its list `field`. They are at most one page. */
+/** Encodes at most one page of records as a response of `type` in which only the list `field` is set. */
 export function encodeRecords(items: readonly RangeItem[], type = RANGE_RESPONSE, field = "kvs"): Uint8Array {
   return type.encode({ [field]: keyValues(items) }, recordWriter.reset()).finish();
 }
@@ -91,7 +91,7 @@ function stepsFor(result: OperationResult): number {
   return items.length > ITEMS_PER_STEP ? Infinity : items.length / ITEMS_PER_STEP + sizeOf(items) / MAX_ANSWER_BYTES;
 }
 
-/** Protobuf merges concatenated messages, so each part can be encoded alone. */
+/** Encodes a large response in parts, yielding between them. This works as protobuf merges concatenated messages. */
 function* encodeInSteps(
   header: object,
   operation: Operation,

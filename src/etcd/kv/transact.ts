@@ -27,7 +27,10 @@ export async function transact(context: CallContext, transaction: Transaction): 
   }
 }
 
-/** Checks and runs a transaction. Unless `isWhole`, the outcome has no records. The call holds their history. */
+/**
+ * Checks and runs a transaction. If `isWhole` is false, the outcome lacks its records. The caller can read them from
+ * the history, which is protected from compaction for this call.
+ */
 export async function execute(
   context: CallContext,
   transaction: Transaction,
@@ -49,7 +52,7 @@ export async function execute(
   return { outcome: withoutRecords(outcome), isWhole: false };
 }
 
-/** Handles an error after the transaction has run. Each of etcd's own errors would invite a retry. */
+/** Reports an error after a transaction has run as `DATA_LOSS`, since etcd's usual errors would invite a retry. */
 export function failAfter({ revision, succeeded }: TransactionResult): (error: unknown) => never {
   return (error) => {
     const cause = toEtcdError(error);

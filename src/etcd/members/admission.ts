@@ -13,7 +13,7 @@ export interface AdmissionParts {
   readonly signal: AbortSignal;
 }
 
-/** Whether the leader still has work to do for this reservation. */
+/** Whether the leader has yet to finish admitting a member that `member add` reserved. */
 export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, memberId }: Listed): boolean {
   const wasReserved = memberId?.startsWith(etcdId) !== true;
   return wasReserved && !votes && (autoPromote || clientUrls.length === 0);
@@ -59,18 +59,18 @@ async function findNewMember(parts: AdmissionParts, { peerUrls, memberId }: List
   );
   const { id, name, cluster, fence, bootstrap } = status;
   if (id === memberId && cluster !== null) return { id, name, address, bootstrapped: true };
-  // Any other process may be about to bootstrap a cluster of its own.
+  // Accept only a process that waits to join. Any other may be about to bootstrap a cluster of its own.
   const onlyJoins = bootstrap !== undefined && (bootstrap.existing || bootstrap.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)
     throw new Error(`The process at ${address} needs an empty directory and --initial-cluster-state=existing.`);
-  // An old reservation may name an address that another cluster uses now.
+  // Check that the process means to join this cluster: another cluster may use the reserved address by now.
   const others = parsePeers(bootstrap.peers).filter((peer) => peer.name !== name);
   if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))
     throw new Error(`The process at ${address} has no member of this cluster in its --initial-cluster.`);
   return { id, name, address, bootstrapped: false };
 }
 
-/** A host can have several names, so an unknown address is asked who listens there. */
+/** Whether one of `peers` is a member. Unknown addresses are asked for their id, as a host can have several names. */
 async function includesMember(parts: AdmissionParts, peers: readonly Peer[]): Promise<boolean> {
   const members = parts.attributes.list().filter(({ info }) => info !== null);
   const known = members.flatMap(({ peerUrls }) => peerUrls.map(addressOf));

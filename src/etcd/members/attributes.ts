@@ -31,7 +31,7 @@ export class MemberAttributes {
   readonly #source: AttributesSource;
   readonly #scheme: string;
 
-  /** All members use the scheme of this member's `peerUrls`. */
+  /** `peerUrls` are this member's. Their scheme, such as `https`, is assumed for all members. */
   constructor(source: AttributesSource, peerUrls: readonly string[] = []) {
     this.#source = source;
     this.#scheme = peerUrls[0]?.split(":")[0] ?? "http";
@@ -75,7 +75,7 @@ export class MemberAttributes {
 
   #describe(info: MemberInfo): Listed {
     const { autoPromote = false, peerUrls = [], clientUrls = [] } = this.#entryOf(info.id) ?? {};
-    // The configuration says where a member is dialed, and `synod member` can change that.
+    // The address in the Paxos configuration overrides the stored peer URLs, because `synod member` can change it.
     const dialed = `${this.#scheme}://${info.address}`;
     return {
       etcdId: this.etcdIdOf(info.id),

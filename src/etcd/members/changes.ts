@@ -44,7 +44,7 @@ export async function update(context: CallContext, etcdId: string, urls: readonl
     const others = host.attributes.list().filter((each) => each.etcdId !== etcdId);
     checkUnused(addresses, others);
     const updated = withEntry(entries, { ...target, peerUrls });
-    // Once the table of member attributes has the URLs, the configuration must follow, even if the caller has left.
+    // The last chance to cancel: once the new URLs are stored, the configuration must follow even without the caller.
     if (!isDeepStrictEqual(updated, entries)) context.signal.throwIfAborted();
     return updated;
   });
@@ -70,7 +70,7 @@ export async function remove(context: CallContext, etcdId: string): Promise<void
   const target = host.attributes.list().find((each) => each.etcdId === etcdId);
   if (target === undefined || target.memberId === null) return;
   const id = memberId(target.memberId);
-  // The leader may be about to add this id. Only an id that the configuration has removed can never come back.
+  // Add the member before removing it: the leader may be about to admit it, and only a removed id can never return.
   if (target.info === null)
     await change(context, () =>
       host.service.membership.place({ id, name: etcdId, address: readPeerUrls(target.peerUrls).addresses[0] }),
@@ -99,7 +99,10 @@ function rulesOf({ member }: CallContext): MemberRules {
   return member.host.memberRules;
 }
 
-/** Under `synod etcd`, etcd's users alone decide who may make a change. Elsewhere, it also needs the cluster key. */
+/**
+ * Runs a membership change, and retries while another is pending. Under `synod etcd`, etcd's users alone decide who may
+ * make one. Otherwise the caller also needs the cluster key.
+ */
 async function change(context: CallContext, make: (membership: Membership) => Promise<unknown>): Promise<void> {
   const { host } = context.member;
   const { membership } = host.memberRules === null ? context.service : host.service;
@@ -110,7 +113,7 @@ async function change(context: CallContext, make: (membership: Membership) => Pr
     } catch (error) {
       // A bare "permission denied" would send the user looking for a role, and no role helps here.
       if (hasCode(error, "SYNOD_ERR_UNTRUSTED")) throw new EtcdError(Code.permissionDenied, KEY_ADVICE);
-      // The leader admits members by itself, so a caller cannot avoid meeting another change.
+      // Retry if another change is pending. The caller cannot avoid that, as the leader admits members by itself.
       if (!hasCode(error, "SYNOD_ERR_CHANGE_PENDING")) throw error;
     }
     await pause(PENDING_POLL_MS);

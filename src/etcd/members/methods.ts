@@ -22,7 +22,7 @@ export const CLUSTER_METHODS: readonly Method[] = [
 ];
 
 async function list({ linearizable }: { readonly linearizable: boolean }, { member }: CallContext): Promise<object> {
-  // Without a state, the list would be empty or old, and a client would replace its endpoints with it.
+  // Wait for the WAL replay. Until then the list is empty or old, and a client would take it for its endpoints.
   if (member.host.service.member === null) await member.replayed();
   await member.catchUpFor(!linearizable);
   return respond(member);
@@ -48,7 +48,7 @@ async function update(
 async function remove({ ID }: { readonly ID: Long }, context: CallContext): Promise<object> {
   const { member } = context;
   await changes.remove(context, hex(ID));
-  // The client's next list must show the change. A member that has removed itself cannot catch up.
+  // Catch up, so that the client's next member list shows the removal. A member that removed itself cannot.
   if (!ID.equals(member.id)) await member.catchUpIfPossible();
   const others = member.host.attributes.list().filter(({ etcdId }) => etcdId !== hex(ID));
   return respond(member, others);
@@ -71,14 +71,14 @@ function hex(id: Long): string {
 
 function respond(member: EtcdMember, members = member.host.attributes.list()): object {
   const { host } = member;
-  // A client that finds no URL at all loses its connection, so this member does not wait until its own are published.
+  // List this member's client URLs even before they are replicated: a client that finds no URL loses its connection.
   const current = members.map((each) =>
     each.memberId === host.service.identity().id ? { ...each, clientUrls: host.clientUrls() } : each,
   );
   return { header: member.header(0), members: current.map(describe) };
 }
 
-/** Clients take a member without a name for unstarted. */
+/** Builds etcd's `Member` message. It has no name until the member is admitted, so clients show it as unstarted. */
 function describe(listed: Listed): object {
   const { etcdId, info, peerUrls, clientUrls } = listed;
   const started = awaitsAdmission(listed) ? {} : { name: info?.name, clientURLs: clientUrls };

@@ -22,7 +22,7 @@ export function reverseLookup(address: string): Promise<readonly string[]> {
  */
 export async function namesCaller(certificate: X509Certificate, remoteAddress: string, dns: Dns): Promise<boolean> {
   const address = remoteAddress.replace(/^::ffff:(?=\d+\.)|%.*$/g, "");
-  // Node escapes the commas inside a name.
+  // Splitting at commas is safe, because Node escapes those inside a name.
   const entries = certificate.subjectAltName?.split(", ") ?? [];
   const names = entries.filter((entry) => entry.startsWith("DNS:")).map((entry) => entry.slice(4).toLowerCase());
   if (isValidFor(certificate, address)) return true;

@@ -17,7 +17,7 @@ import { type Dns, namesCaller } from "./certificate-names.ts";
 import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 export interface PeerTlsOptions {
-  /** Without files, the member makes up a certificate, and checks none. */
+  /** The certificate, key and CA. Without them, the member uses a self-signed certificate and verifies no peer. */
   readonly files?: TlsFiles;
   /** The certificate with which this member dials, if that is another one. */
   readonly clientFiles?: Pick<TlsFiles, "cert" | "key">;
@@ -90,7 +90,7 @@ export class PeerTls {
     return {
       servername: serverNameOf(host),
       secureContext: this.#loaded.dialContext,
-      // `#refusalOfServer` makes these checks, with etcd's rules for names.
+      // Turn off Node's verification, because `#refusalOfServer` checks the certificate with etcd's rules for names.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
       refusalOf: (socket) => this.#refusalOfServer(socket, host),

@@ -16,7 +16,7 @@ import { fromJson, JsonSplitter } from "./json.ts";
 
 /** The HTTP status for each gRPC code. */
 const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
-/** Base64 and field names make a request larger than its protobuf. */
+/** The factor by which a JSON request may exceed the gRPC size limit, to allow for base64 and field names. */
 const JSON_GROWTH = 2;
 
 /** Adapts a JSON gateway request to the interface of a gRPC call. */
@@ -57,7 +57,7 @@ export class GatewayCall implements Call {
 
   start(handler: CallHandler): void {
     this.#response.setHeader("content-type", "application/json");
-    // nginx would hold events back until its buffer is full.
+    // Turn off buffering in an nginx proxy, which would hold a stream's responses back until its buffer is full.
     if (this.#method.streams) this.#response.setHeader("x-accel-buffering", "no");
     const listener = handler(this);
     this.#listener = listener;
@@ -68,7 +68,7 @@ export class GatewayCall implements Call {
       this.meter?.ended(Code.canceled);
       listener.closed();
     });
-    // Node would replace bytes that are not UTF-8. `fromJson` refuses them.
+    // Read the body as latin1, so that `fromJson` can refuse invalid UTF-8. Node's decoder would replace it.
     this.#request.on("data", (chunk) => this.#read(chunk.toString("latin1")));
     this.#request.once("end", () => {
       this.#body = "ended";
@@ -118,7 +118,7 @@ export class GatewayCall implements Call {
     if (!this.#paused) return;
     this.#paused = false;
     if (!this.#yields) this.#request.resume();
-    // Deferred, because the listener may be in the middle of a message.
+    // Deliver buffered requests in a microtask, because the method may call `resume` while it handles a request.
     queueMicrotask(() => this.#deliverAll());
   }
 
@@ -165,7 +165,7 @@ export class GatewayCall implements Call {
     };
   }
 
-  /** At the end of the body, text that is no object counts as a request too, and so does an empty body. */
+  /** Once the body has ended, returns its leftover text as a request, or `{}` for an empty body. Otherwise null. */
   #lastRequest(): string | null {
     if (this.#body !== "ended") return null;
     return this.#splitter.rest().trim() || (this.#hasRequest ? null : "{}");

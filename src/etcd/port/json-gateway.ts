@@ -91,7 +91,7 @@ function servePage(response: HttpResponse, render: () => Promise<Page>): void {
     return send(response, json(405, WRONG_METHOD));
   }
   render().then(
-    // Thousands of requests can wait for one scrape.
+    // Send in the connection's time slice, because thousands of requests can be waiting for one scrape of metrics.
     (page) => taskQueueOf(response.req.socket).defer(() => send(response, page)),
     () => response.destroy(),
   );

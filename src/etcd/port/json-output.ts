@@ -4,7 +4,7 @@ import type { HttpResponse } from "../../net/grpc/http-messages.ts";
 import type { Method } from "../method.ts";
 import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
-/** As with gRPC, a response of this size is never refused. */
+/** A response up to this size is never refused for lack of memory, as with gRPC. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
 /**
  * A response that exceeds the memory for clients must send `OVERDRAFT_BYTES` in this time, because only one response at
@@ -14,7 +14,7 @@ const OVERDRAFT_MS = 10_000;
 const OVERDRAFT_BYTES = 1024 * 1024;
 
 interface Entry {
-  /** Each step writes at most one piece. */
+  /** Converts a queued message to JSON. Each step writes at most one piece of its text. */
   readonly steps: Iterator<void>;
   release(): void;
 }
@@ -77,7 +77,7 @@ export class JsonOutput {
     return true;
   }
 
-  /** Half a message cannot be taken back. Then the response is cut off, so that no client takes it for complete. */
+  /** Ends the response with `text`. If a message is half sent, aborts instead, so no client takes it for complete. */
   end(text: string): void {
     if (this.#open !== null && this.hasBegun) this.#response.destroy();
     else if (this.#queue.length > 0) this.#last = text;
@@ -104,7 +104,7 @@ export class JsonOutput {
     return release;
   }
 
-  /** A pipelined response closes only after those before it, and a watch before it never ends. */
+  /** Aborts the response and frees its queue at once. A response pipelined behind a watch may never emit "close". */
   #cutOff(): void {
     this.#response.destroy();
     this.#dropQueue();
@@ -142,7 +142,7 @@ export class JsonOutput {
     if (this.#isRunning) return;
     this.#isRunning = true;
     const taskQueue = taskQueueOf(this.#response.req.socket);
-    // Deferred, because the caller does not expect `drained` in the middle of `write`.
+    // Start converting in a later task, because the caller of `write` does not expect `drained` during that call.
     taskQueue.defer(() => taskQueue.repeat(() => this.#step()));
   }
 

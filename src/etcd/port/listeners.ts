@@ -20,7 +20,9 @@ export interface Listener {
   readonly serves: "all" | "grpc" | "http" | "metrics";
 }
 
-/** The meaning of these hosts in etcd's URLs. Node might take IPv6 for the first, and only IPv4 for the second. */
+/**
+ * The addresses to bind for these hosts, as etcd does. Node might bind `localhost` to IPv6, and `0.0.0.0` to IPv4 only.
+ */
 const HOSTS_IN_URLS = new Map([
   ["localhost", "127.0.0.1"],
   ["0.0.0.0", "::"],

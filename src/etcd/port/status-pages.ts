@@ -56,7 +56,7 @@ function probe(checksOf: (query: URLSearchParams) => Check[]): PageHandler {
     const { fence, role } = host.service.status();
     const isCorrupt = host.alarms().some(({ kind }) => kind === "CORRUPT");
     const problems = {
-      // This is the check of /livez. A restart would bring back neither a quorum nor a disk.
+      // /livez uses this check. It always passes, because a restart would bring back neither a quorum nor a disk.
       serializable_read: null,
       linearizable_read: ready ? null : `${reason}`,
       data_corruption: isCorrupt ? "alarm activated: CORRUPT" : (fence?.reason ?? null),

@@ -60,7 +60,7 @@ export class AttributesReconciler {
     const stopTimer = systemClock.every(asEtcd ? ETCD_CHECK_MS : CHECK_MS, () => this.#check());
     const unfollow = service.events(({ type }) => {
       if (type !== "leaderChanged") return;
-      // Only the first election after the start triggers a check. In a later election, a check would delay the writes.
+      // Reconcile at once after the first election only. After a later one, that would delay clients' writes.
       unfollow();
       setImmediate(() => this.#check());
     });
@@ -124,7 +124,8 @@ export class AttributesReconciler {
   async #hasStarted(): Promise<boolean> {
     const own = this.#own();
     if (own === undefined) return false;
-    // A member without a reservation is promoted by whoever added it, as after a restore.
+    // These members count as started once they vote. That includes one not reserved by etcd's `member add`, as after a
+    // restore, because whoever added it also promotes it.
     if (own.votes || own.autoPromote || own.memberId?.startsWith(own.etcdId) === true) return own.votes;
     const { members } = await this.#parts.service.membership.members();
     return members.some(({ id, caughtUp }) => id === own.memberId && caughtUp === true);
@@ -133,7 +134,7 @@ export class AttributesReconciler {
   async #confirmRemoval(): Promise<void> {
     const { service, log } = this.#parts;
     await service.checkUnneeded();
-    // Scripts look for etcd's words.
+    // Log etcd's exact message, because scripts look for it.
     log.warn("the member has been permanently removed from the cluster. Empty its directory before you add it again.");
     this.#parts.onRemoved();
   }

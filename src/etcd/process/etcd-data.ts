@@ -6,7 +6,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellWord } from "../../base/text/printable.ts";
 import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/directory/directory-layout.ts";
 
-/** Where the import goes. A directory beside etcd's could be outside of the container's volume. */
+/** The subdirectory of etcd's data directory that we suggest for an import. A sibling could be outside the volume. */
 const IMPORTED = "synod";
 const WAL_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
@@ -15,7 +15,7 @@ const WAL_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
  */
 export function hasEtcdData(directory: string): boolean {
   const member = list(join(directory, "member"));
-  // etcd lets only its own user look inside.
+  // An unreadable `member` directory counts as etcd's, because etcd lets only its own user look inside.
   if (member === null) return list(directory)?.includes("member") === true;
   const has = (subdirectory: string, pattern: RegExp): boolean =>
     list(join(directory, subdirectory))?.some((name) => pattern.test(name)) === true;
@@ -47,7 +47,7 @@ export interface Successor {
   readonly endpoint?: string | undefined;
 }
 
-/** Throws `SYNOD_ERR_ETCD_DATA`. A new, empty cluster in that directory would look like the loss of all keys. */
+/** Throws `SYNOD_ERR_ETCD_DATA` if `data` has etcd's files. An empty cluster there would look like total data loss. */
 export function refuseEtcdData({ data, name = "default", address }: Successor): void {
   if (hasEtcdData(data)) throw etcdDataError(data, { data, name, address });
 }
@@ -80,8 +80,8 @@ export function hasSynodData(directory: string): boolean {
 }
 
 /**
- * Throws `SYNOD_ERR_BAD_REQUEST`. The guides put data into subdirectories. A start above one would bootstrap an empty
- * cluster.
+ * Throws `SYNOD_ERR_BAD_REQUEST` if synod's data is in a subdirectory of `data`, where the guides put it. Starting in
+ * `data` itself would bootstrap an empty cluster.
  */
 export function refuseDirectoryAboveData(data: string, flag: string): void {
   const name = [IMPORTED, "member"].find((one) => hasSynodData(join(data, one)));
@@ -96,8 +96,8 @@ export function refuseDirectoryAboveData(data: string, flag: string): void {
 }
 
 /**
- * After a rollback of the image, etcd would skip synod's files, and serve an empty store without passwords. It stops
- * instead if a file has the name of its subdirectory.
+ * Creates a file named like etcd's `member` directory, which stops etcd from starting here. After a rollback of the
+ * image, etcd would otherwise ignore synod's files, and serve an empty store without passwords.
  */
 export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Logger): Promise<void> {
   const text = "etcd cannot read synod's data, so this file stops it. To go back to etcd, restore a snapshot.\n";
@@ -105,7 +105,7 @@ export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Log
     .open(join(data, NO_ETCD_FILE), "create")
     .then((file) => file.write(Buffer.from(text), 0).finally(() => file.close()))
     .catch((error: NodeJS.ErrnoException) => {
-      // A member must start on a full disk too.
+      // Only warn if the file cannot be written, because a member must start on a full disk too.
       if (error.code !== "EEXIST")
         log.warn({ err: error }, "cannot write the file that keeps etcd out of this directory");
     });

@@ -94,7 +94,7 @@ class AttachedEtcd implements AttachedPlugin {
     const { asEtcd = false, etcdListen, data } = this.#options;
     if (etcdListen === undefined) return;
     const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
-    // etcd's clients wait for a closed port, but they do not repeat a refused write.
+    // Open the etcd port only afterwards: etcd's clients wait for a closed port, but do not repeat a refused write.
     await host.lookedForCluster();
     this.#endpoint = new EtcdEndpoint(this.#options, {
       ...host,
@@ -128,14 +128,14 @@ class AttachedEtcd implements AttachedPlugin {
 /** How often `announceReady` polls. A poll is cheap, because it reads only this member's own state. */
 const CHECK_MS = 20;
 
-/** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */
+/** Logs etcd's "ready to serve client requests" once the member can serve. Scripts and test containers wait for it. */
 async function announceReady(
   service: StoreService,
   port: { readonly isLocked: boolean } | null,
   log: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  // A learner is never ready, but its promotion waits for this line.
+  // Announce a learner too, although it is never ready, because scripts wait for that log line to promote it.
   const serves = (): boolean =>
     port?.isLocked !== true && (service.health().ready || service.status().role === "learner");
   while (!signal.aborted && !serves()) await pause(CHECK_MS);

@@ -22,11 +22,11 @@ export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   readonly etcdKeyFile?: string;
   /** If no certificate and key files are given, the member makes a self-signed certificate. */
   readonly etcdAutoTls?: boolean;
-  /** The lifetime of that certificate, in years. */
+  /** The lifetime of a self-signed certificate, in years. */
   readonly selfSignedCertValidity?: number;
   /** Clients need a certificate from a CA in this file. */
   readonly etcdTrustedCaFile?: string;
-  /** If false, the common name in that certificate does not identify the client. */
+  /** If false, the common name in a client's certificate does not identify the client. */
   readonly etcdClientCertAuth?: boolean;
   /** Lists the client certificates that are revoked. */
   readonly etcdCrlFile?: string;
@@ -86,7 +86,7 @@ export class EtcdTls {
     const tls = this.#own ?? shared;
     if (mode === "never") return null;
     if (mode !== "ifConfigured" || this.#own?.ca !== undefined) return tls ?? "closed";
-    // A certificate of the port's own must not turn off the client certificates that the key directory asks for.
+    // Even if the etcd port has its own certificate, require the client certificates that the key directory asks for.
     if (lacksTls) return "closed";
     return tls === null ? null : { ...tls, ca: ca ?? undefined };
   }
@@ -97,7 +97,7 @@ export class EtcdTls {
 }
 
 function lacksCertificate({ serves, address }: Listener, flags: string): Error {
-  // Only `synod etcd` has such URLs, and this is etcd's text.
+  // etcd's error text for an https URL in `--listen-metrics-urls`, which only `synod etcd` has.
   const forMetrics = "A client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
   const name = nameOf(address);
   return badRequest(

@@ -9,7 +9,7 @@ import type { PeerTls } from "../peer-port/peer-tls.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
-/** How often to check whether the peer port needs its warning, because clients can enable users at any time. */
+/** How often to check whether clients must authenticate while peers need not. `auth enable` can come at any time. */
 const POLL_MS = 1_000;
 const OPEN_TO_PEERS =
   "Clients must identify themselves, but peers need not. Whoever reaches the peer port can act as a member, and so read and change all data. Use --peer-trusted-ca-file, or a firewall.";
@@ -50,7 +50,7 @@ export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Ga
   };
 }
 
-/** Picks up renewed files. Warns once if the peer port is the easier way in. */
+/** Reloads renewed peer certificates. Warns once if clients must authenticate but peers are not verified. */
 export function followPeerPort(tls: PeerTls | null, checksClients: () => boolean, log: Logger): Cancel {
   const stopReloading = reloadFiles(
     async () => tls?.reload(),

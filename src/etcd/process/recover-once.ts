@@ -20,18 +20,20 @@ export interface RecoveryParts {
 
 export type Recovery = (parts: RecoveryParts) => Promise<void>;
 
-/** Skips the recovery if the flag is left over from the last start. The cluster may have regrown since. */
+/**
+ * Runs the recovery of `--force-new-cluster`, unless the last start had that flag too: the cluster may have regrown.
+ */
 export async function recoverOnce(recovery: Recovery, parts: RecoveryParts): Promise<void> {
   if (await hadFlag(parts.fileSystem, parts.directory)) parts.log.warn(FORGOTTEN);
   else await recovery(parts);
 }
 
 /**
- * Call it under the directory's lock, before the member listens. An earlier crash then only repeats the recovery of a
- * cluster that nobody has seen.
+ * Records whether this start had `--force-new-cluster`. Call it under the directory's lock, before the member listens.
+ * An earlier crash then only repeats the recovery of a cluster that nobody has seen.
  */
 export async function rememberFlag(fileSystem: FileSystem, directory: string, isSet: boolean): Promise<void> {
-  // A member must also start on a full disk.
+  // Write nothing if the flag is unchanged, because a member must also start on a full disk.
   if (isSet === (await hadFlag(fileSystem, directory))) return;
   const path = join(directory, FLAG_FILE);
   await (isSet ? writeChecksummed(fileSystem, path, {}) : fileSystem.remove(path));

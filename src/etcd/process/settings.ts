@@ -14,7 +14,9 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
   readonly asEtcd?: boolean;
   /** With `asEtcd`: certificates protect the traffic between members. */
   readonly peerTls?: PeerTlsOptions;
-  /** With `asEtcd`: the other addresses in the list of a member that has data. A second cluster may run there. */
+  /**
+   * With `asEtcd`: the peers in `--initial-cluster`, which a member with data ignores. A second cluster may run there.
+   */
   readonly ignoredPeers?: readonly string[];
   /** With `asEtcd`: turns the directory into a new cluster of one, unless the last start had this option too. */
   readonly forceNewCluster?: Recovery | undefined;

@@ -2,15 +2,13 @@ import { join, SOCKETS_FILE } from "../../engine/storage/directory/directory-lay
 import { readChecksummed, writeChecksummed } from "../../engine/storage/directory/checksummed-json.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 
-/**
- * The Unix sockets of peers lie in the member's working directory. A recovery may run elsewhere, and must find them.
- */
+/** Records the working directory, which holds the peers' Unix sockets, for a recovery that runs from elsewhere. */
 export async function saveSocketDirectory(fileSystem: FileSystem, data: string): Promise<void> {
-  // A member must also start on a full disk.
+  // Ignore a failed write, because a member must also start on a full disk.
   await writeChecksummed(fileSystem, join(data, SOCKETS_FILE), { directory: process.cwd() }).catch(() => {});
 }
 
-/** Runs `task` in that working directory, if it is known and exists. The absolute path of a socket may be too long. */
+/** Runs `task` in the directory recorded by `saveSocketDirectory`, if any. A socket's absolute path may be too long. */
 export async function inSocketDirectory(
   fileSystem: FileSystem,
   data: string,

@@ -13,7 +13,7 @@ import {
 
 /** bbolt uses the page size of the machine. */
 const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
-/** A leaf that is larger than a page holds only a few values. */
+/** A larger B+ tree node counts as corrupt, because a leaf that spans several pages holds only a few values. */
 const MAX_NODE_BYTES = 64 * 1024 * 1024;
 const MAX_DEPTH = 32;
 

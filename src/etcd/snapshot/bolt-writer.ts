@@ -64,7 +64,7 @@ function* chunksOf(buckets: Buckets, root: number, pages: number): Generator<Buf
 class Layout {
   #nextPage = FREE_LIST_PAGE;
 
-  /** The last node is the root. */
+  /** Yields all nodes of the file in page order. The last one is the root. */
   *file(buckets: Buckets): Nodes<void> {
     yield* this.#place(KIND.freeList, []);
     const roots: Element[] = [];
@@ -98,7 +98,7 @@ class Layout {
   }
 }
 
-/** An empty tree has one empty leaf. */
+/** Groups entries into leaves of about `LEAF_BYTES`. An empty tree gets one empty leaf. */
 function* fillLeaves(entries: Iterable<Element>): Generator<Element[], void, undefined> {
   let leaf: Element[] = [];
   let bytes = 0;

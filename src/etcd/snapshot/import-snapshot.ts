@@ -49,11 +49,11 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
   return { hasLogins: snapshot.auth.enabled };
 }
 
-/** Imports a snapshot from a path or a bucket, while nobody watches. */
+/** Imports a snapshot from a path or a bucket, for an unattended restore. */
 export async function restoreSnapshot(location: string, member: NewMember, narrator: Narrator): Promise<unknown> {
   const use = (fromEtcd: string) => importSnapshot({ ...member, fromEtcd, needsChecksum: true }, narrator);
   if (!location.startsWith("s3:")) return use(location);
-  // A snapshot is not read in order, so it needs a file. In a pod, only the data volume can be written.
+  // Download to a file, because reading a snapshot needs random access. In a pod, only the data volume is writable.
   const copy = `${resolve(member.data)}.download`;
   const store = await openStore(dirname(location));
   try {

@@ -75,7 +75,7 @@ function readKeys(bolt: BoltReader): ImportedKeys {
   return keys;
 }
 
-/** An unfinished compaction counts too, because it has already deleted some of the history. */
+/** The revision of etcd's last compaction. An unfinished one counts, because it has already deleted some history. */
 function readCompactRevision(bolt: BoltReader): number {
   const entries = [...bolt.entries("meta")].filter(({ key }) => COMPACTION_KEYS.includes(key.toString()));
   return Math.max(0, ...entries.map(({ value }) => decodeRevision(Buffer.from(value))));

@@ -49,7 +49,7 @@ function decodeUser({ key, value }: Entry, passwordRevision: number): User {
   return { name, passwordHash, passwordRevision, roles: roles.map(decodeName).sort() };
 }
 
-/** etcd can hold a range twice, and its old releases stored empty ranges. synod's table has neither. */
+/** Decodes an etcd role. Merges duplicate key ranges and drops empty ones, which etcd can store but synod cannot. */
 function decodeRole({ key, value }: Entry): Role {
   const byRange = new Map<string, Permission>();
   for (const stored of decode("Role", value).permissions) {
@@ -99,7 +99,7 @@ function storedRole(role: Role): Stored["Role"] {
   return { permissions };
 }
 
-/** bbolt needs the order of UTF-8, and the table has that of UTF-16. */
+/** Encodes users or roles as bucket entries. bbolt needs them sorted by UTF-8, while synod sorts them by UTF-16. */
 function* entriesOf<T extends User | Role>(
   type: keyof Stored,
   all: readonly T[],

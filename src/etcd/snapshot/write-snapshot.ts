@@ -14,7 +14,7 @@ import {
 import { storedVersions } from "./stored-versions.ts";
 import { userBuckets } from "./users.ts";
 
-/** `etcdutl snapshot restore` adds the members. */
+/** The bbolt buckets that we write empty. `etcdutl snapshot restore` fills in the members. */
 const EMPTY_BUCKETS = ["alarm", "cluster", "members", "members_removed"];
 
 /** Encodes the keys, history, leases and users as an etcd snapshot. Keep `keyspace` until the last chunk is read. */

@@ -4,7 +4,7 @@ import { fail, type Method } from "../method.ts";
 import type { CallContext } from "../call-context.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 
-/** `named` adds client certificates whose name is no user, such as those of health checks. */
+/** Who may call a method. `named` is `users` plus certificates whose name is no user, as in health checks. */
 type Audience = "anyone" | "named" | "users" | "root";
 
 /**
@@ -28,7 +28,7 @@ const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/grpc.health.v1.Health/", "anyone"],
 ];
 
-/** These describe one member. They must work without a quorum, because that is when people rescue their data. */
+/** Methods about a single member. They must work without a quorum, because that is when people rescue their data. */
 const LOCAL_METHODS = /^\/etcdserverpb\.Maintenance\/(Snapshot|HashKV|Hash|Defragment)$/;
 
 /**
@@ -65,7 +65,7 @@ export function restricted(method: Method): Method {
   return { ...method, serve: after(replay, after(rootPassword, after(signature, serve))) };
 }
 
-/** A client can open a call while it has the permission, and send the request long after it has lost it. */
+/** Checks for the root role again at each request, because a client may have lost the role since it opened the call. */
 function whileRoot(context: CallContext, listener: CallListener): CallListener {
   return {
     message(bytes) {
@@ -87,7 +87,7 @@ function after(wait: (context: CallContext) => Promise<void> | undefined, serve:
   };
 }
 
-/** Every response has a revision, and the users are part of the state (rule 11a, no read before the replay). */
+/** Waits for the WAL replay, since each call needs the revision and the users (rule 11a, no read before the replay). */
 function replay({ member }: CallContext): Promise<void> | undefined {
   return member.host.replaying() ? member.replayed() : undefined;
 }

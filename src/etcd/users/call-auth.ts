@@ -11,7 +11,7 @@ import type { Tokens } from "./tokens.ts";
 
 export type AuthState = Pick<StoreState, "users" | "tokens">;
 
-/** For a member that has no state yet, and so no data to protect. */
+/** The empty users and tokens of a member that has no state yet, and so no data to protect. */
 export const NO_USERS: AuthState = { users: new UserTable(), tokens: new TokenTable() };
 
 interface Member {
@@ -26,7 +26,7 @@ export class CallAuth {
   readonly #call: Call;
   /** The call's login token. Empty if it has none. */
   readonly token: string;
-  /** Cached so that a stream stays open after its token expires. */
+  /** The principal of the call's token, cached so that a stream stays open after its token expires. */
   #login: EtcdPrincipal | null = null;
 
   constructor(member: Member, call: Call) {

@@ -23,7 +23,7 @@ export async function applyChange(context: CallContext, change: UserChange): Pro
   const unsetsRoot = change.kind === "disable" || (change.kind === "changePassword" && change.user === ROOT);
   if (unsetsRoot && member.rootPassword !== null) throw new AuthError("fixedRoot");
   await context.write({ type: "changeUsers", change });
-  // The client's next request to this member must see the change, even a serializable read.
+  // Wait until this member has applied the change, so that even the client's next serializable read sees it.
   await member.catchUp().catch(() => {});
   return { header: member.header() };
 }

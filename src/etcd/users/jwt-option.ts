@@ -46,7 +46,7 @@ async function readKeys(
   return { signingKey: secret === null ? null : createPrivateKey(secret), verifyingKey };
 }
 
-/** With a key that fits the algorithm, the only fault of this token is its signature. */
+/** Throws if the key does not fit the algorithm. With a fitting key, a dummy JWT fails only for its signature. */
 async function requireFittingKey({ algorithm, verifyingKey }: JwtSettings): Promise<void> {
   const token = [JSON.stringify({ alg: algorithm }), "{}", "unsigned"].map((part) => base64url.encode(part)).join(".");
   await jwtVerify(token, verifyingKey).catch((error: unknown) => {

@@ -16,7 +16,7 @@ export interface LoginOptions {
   readonly etcdBcryptCost?: number;
   /** The port serves nobody until authentication is enabled and root has this password. */
   readonly etcdRootPassword?: string;
-  /** The same, from a file that may change. It takes precedence. */
+  /** A file with root's password, which may change. It takes precedence over `etcdRootPassword`. */
   readonly etcdRootPasswordFile?: string;
 }
 

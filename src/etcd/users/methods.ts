@@ -55,7 +55,7 @@ async function logIn({ name, password }: PasswordRequest, context: CallContext):
   const principal = { user: name, revision: users.revision };
   const stored = users.user(name)?.passwordHash ?? "";
   if (!(await member.passwords.matches(password, stored, context))) throw new AuthError("wrongPassword");
-  // Unauthenticated clients share little memory, and the next ones need it for their logins.
+  // Charge the connection to its user now, to free the small budget for unauthenticated clients for other logins.
   context.call.account.admit(`user:${name}`);
   const token = await member.tokens.issue(principal, context);
   return { header: member.header(), token };

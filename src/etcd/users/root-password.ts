@@ -52,7 +52,9 @@ export class RootPassword {
     );
   }
 
-  /** While this holds, nobody has any permissions. So the root password of a restored state never works. */
+  /**
+   * True until the configured root password is in force. Nobody has access meanwhile, so a restored one never works.
+   */
   get isPending(): boolean {
     return !this.#hasMatched || !this.#member.auth.users.enabled;
   }
@@ -61,7 +63,7 @@ export class RootPassword {
   apply(): Promise<void> {
     return (this.#attempt ??= this.#apply()
       .catch((error: unknown) => {
-        // The member has no cluster or no quorum yet, and reports that itself.
+        // Ignore a `SynodError`: the member has no cluster or no quorum yet, and reports that elsewhere.
         if (!(error instanceof SynodError)) throw error;
       })
       .finally(() => (this.#attempt = null)));
@@ -71,7 +73,7 @@ export class RootPassword {
     const password = await this.#read().catch(({ message }: Error) => this.#report(message));
     if (password === undefined) return;
     if (password !== this.#applied || this.isPending) {
-      // A member that restarts without a quorum must still let root rescue its data.
+      // Check the local state first, so that root can still rescue the data of a member restarted without a quorum.
       if (this.isPending && (await this.#matches(password))) return;
       await this.#member.catchUp();
       const { revision } = this.#member.auth.users;

@@ -19,11 +19,11 @@ export interface JwtSettings {
 
 type Login = EtcdPrincipal & { readonly expiresAtMs: number };
 
-/** JWTs with etcd's claims, so that each of the two accepts the other's tokens. */
+/** Issues and checks JWTs with etcd's claims, so that etcd and synod accept each other's tokens. */
 export class SignedTokens implements Tokens {
   readonly #settings: JwtSettings;
   readonly #queue = new ThreadPoolQueue(LIMITS.tokenChecks.value, "tokenChecks");
-  /** By the token's hash, oldest first. */
+  /** A cache of verified JWTs, keyed by the token's hash, oldest first. */
   readonly #verified = new Map<string, Login>();
 
   constructor(settings: JwtSettings) {

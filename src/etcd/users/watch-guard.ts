@@ -49,7 +49,7 @@ export class WatchGuard {
   }
 }
 
-/** This is a class because closures would cost each watch about 500 bytes more. */
+/** A watch that checks read permission before each batch. As closures, it would cost about 500 bytes more. */
 class GuardedWatch implements Watch, WatchReader {
   readonly #guard: WatchGuard;
   readonly #callAuth: CallAuth;
@@ -87,7 +87,7 @@ class GuardedWatch implements Watch, WatchReader {
 
   take(batch: ChangeBatch): boolean {
     if (this.#isAllowed()) return this.#reader.take(batch);
-    // Deferred, because the member is still iterating over its watches.
+    // End the watch in a microtask, because the member is still iterating over its watches.
     queueMicrotask(() => this.#revoke());
     return false;
   }

@@ -27,7 +27,7 @@ export interface WatchOwner {
 export class EtcdWatch implements WatchReader {
   readonly id: Long;
   readonly source: Watch;
-  /** Protobuf merges concatenated messages, so each field of a response can be encoded alone. */
+  /** The `watch_id` field, encoded once and added to each response. Protobuf merges concatenated messages. */
   readonly #encodedId: Uint8Array;
   readonly #context: CallContext;
   readonly #owner: WatchOwner;
@@ -66,7 +66,7 @@ export class EtcdWatch implements WatchReader {
     const last = changes[changes.length - 1];
     if (last !== undefined && !this.#wantsNoEvents) {
       if (this.#context.call.congested) {
-        // A slow reader must not keep the overdraft from others.
+        // Evict a slow reader that exceeds the memory limit, because only one at a time may, and others may need to.
         if (this.#overdraws) this.#evict();
         else this.#owner.stalled(this);
         return false;
@@ -106,7 +106,10 @@ export class EtcdWatch implements WatchReader {
     this.#idle = true;
   }
 
-  /** One watch at a time may exceed the memory for clients, because it could never get past a huge revision otherwise. */
+  /**
+   * Charges buffered events to the connection. One watch at a time may exceed the memory for clients, because it could
+   * never get past a huge revision otherwise.
+   */
   #charge(events: Uint8Array): void {
     const { account } = this.#context.call;
     if (this.#overdraws) return;
@@ -135,7 +138,7 @@ export class EtcdWatch implements WatchReader {
     this.#evicted = true;
     this.#held = [];
     this.#release();
-    // Deferred, because the member is still iterating over its watches.
+    // End the call in a microtask, because the member is still iterating over its watches.
     const message = "The member has no memory for these events now. Read them faster, or give it more memory.";
     queueMicrotask(() => this.#context.call.end(Code.unavailable, message));
   }
@@ -157,7 +160,7 @@ export class EtcdWatch implements WatchReader {
   }
 }
 
-/** etcd has no previous values for the compacted revision. Kubernetes relies on that to refuse a watch as too old. */
+/** Drops previous values at the compacted `revision`, as etcd does. Kubernetes detects a too old watch by that. */
 function withoutPreviousAt(revision: number, changes: readonly Change[]): readonly Change[] {
   if (changes[0]?.revision !== revision) return changes;
   return changes.map((change) => (change.revision === revision ? { ...change, previous: null } : change));
@@ -169,7 +172,7 @@ function toWatchRequest({ member }: CallContext, request: WatchCreateRequest): W
   checkRange(range);
   if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
     throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");
-  // Without a revision, the member refuses the watch unless it is sure that it has caught up.
+  // The default start revision. With 0, the member refuses the watch unless it is sure that it has caught up.
   const next = member.hasCaughtUp || member.lagsOwnResponses ? member.revision + 1 : 0;
   const revision = toCount(request.start_revision) || next;
   const watch = { ...range, from: revision === 0 ? null : { revision, skip: 0 } };

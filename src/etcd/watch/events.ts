@@ -6,7 +6,7 @@ import { EventType } from "../proto/watch.ts";
 
 export const WATCH_RESPONSE = messageType("WatchResponse");
 
-/** All watchers of a range get the same batch, one after the other. So only the last batch needs to be remembered. */
+/** The batch whose encoding is cached. One is enough, because all watchers of a range get a batch in a row. */
 let lastChanges: readonly Change[] = [];
 let lastPlain: Uint8Array | null = null;
 let lastWithPrevious: Uint8Array | null = null;

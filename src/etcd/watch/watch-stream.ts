@@ -100,7 +100,8 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
       this.#watches.set(id.toBigInt(), new EtcdWatch(this.#context, this, id, request));
     } catch (error) {
       const refuse = (reason: unknown): void => this.#refuse({ watch_id: NO_WATCH, created: true }, reason);
-      // Clients give up a watch that is denied, but this member may not have applied the login or the grant yet.
+      // Catch up and retry before denying a watch, which clients take as final. This member may lack a new login or
+      // grant.
       if (error instanceof AuthError && !hasCaughtUp)
         return this.#afterCatchUp(() => this.#create(request, true), refuse);
       if (!hasCode(error, "SYNOD_ERR_COMPACTED")) return refuse(error);
@@ -119,7 +120,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     this.#send({ header: this.#context.member.header(), watch_id: id, canceled: true });
   }
 
-  /** As in etcd, there is no response while a watch lags. The client asks again. */
+  /** Answers a progress request. As in etcd, there is no response while a watch lags, and the client asks again. */
   #reportProgress(): void {
     const { member } = this.#context;
     const report = (): void => {
@@ -147,7 +148,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   #refuse(response: object, error: unknown): void {
     const { call, member } = this.#context;
     if (hasCode(error, "SYNOD_ERR_NO_LEADER")) return fail(this.#context, member.leaderMonitor.errorFor(call));
-    // A stream cannot get a new token. On this code, clients log in, open another stream and resume their watches.
+    // End the stream, since it cannot get a new token. On `UNAVAILABLE`, clients log in and resume on a new stream.
     if (hasCode(error, "SYNOD_ERR_UNAUTHENTICATED"))
       return call.end(Code.unavailable, "The stream has no valid user anymore. Log in and watch again.");
     const known = toEtcdError(error);

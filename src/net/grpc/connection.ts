@@ -37,7 +37,7 @@ const UNSEEN_BYTES = 256 * 1024;
  * because nghttp2 accepts at most nine frames of headers for one request.
  */
 const UNFINISHED_HEADERS = { fromBytes: 16 * 1024, maxBytes: 9 * 16 * 1024 };
-/** Huffman coding lets headers grow as they are decoded. */
+/** The memory charged per received byte of headers, which grow when their Huffman coding is decoded. */
 const BYTES_PER_HEADER_BYTE = 2;
 
 /** The server's side of one HTTP/2 connection. `node:http2` speaks the protocol, and this class bounds its costs. */
@@ -65,7 +65,7 @@ export class Connection implements StreamHost {
     this.closed = new Promise((resolve) => socket.once("close", () => resolve()));
     session.setLocalWindowSize(RECEIVE_WINDOW);
     session.on("error", () => socket.destroy());
-    // The session does not notice that a client has hung up without GOAWAY, if the socket allows half-open connections.
+    // Close when the client hangs up without GOAWAY. Node's HTTP/2 session misses that on a half-open socket.
     socket.once("end", () => this.destroy());
     pacedSocketOf(socket)?.on("data", ({ length }: Buffer) => this.#countUnfinishedHeaders(length));
     session.once("remoteSettings", () => (this.#hasSettings = true));

@@ -20,7 +20,7 @@ export class Inbox {
     return this.bytes.length;
   }
 
-  /** Most requests arrive in one chunk, which is not copied. */
+  /** Adds received bytes. The first chunk is not copied, because most requests arrive in a single chunk. */
   append(chunk: Buffer): void {
     const length = this.length + chunk.length;
     if (this.length === 0) return this.#replace(chunk);

@@ -149,7 +149,7 @@ export class StreamResponse extends EventEmitter implements HttpResponse, Stream
 
   closed(): void {
     this.req.close();
-    // As in Node, handlers do not hear of this in the middle of `destroy`.
+    // Emit "close" asynchronously, as Node does, so that no handler runs in the middle of `destroy`.
     queueMicrotask(() => this.emit("close"));
   }
 }

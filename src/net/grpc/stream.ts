@@ -60,9 +60,9 @@ export class Stream {
     this.#source = source;
     host.streams.add(this);
     source.on("data", (chunk: Buffer | string) => this.#receive(chunk));
-    // Node also ends the request when the client cancels it.
+    // Ignore "end" on a closed stream, because Node also emits it when the client cancels the request.
     source.on("end", () => source.closed || this.listener?.ended());
-    // Node would keep a cancelled stream until its request is read. Node.js 22 also waits for its response to be sent.
+    // Destroy a cancelled stream. Node would keep it until its request is read, and Node.js 22 until it has responded.
     source.on("aborted", () => {
       this.#close();
       setImmediate(() => source.destroy());
@@ -183,7 +183,7 @@ export class Stream {
     this.#unwantedBytes += chunk.length;
     if (this.#unwantedBytes < PAUSE_AFTER_BYTES) return;
     this.#isPaused = true;
-    // Each buffered chunk would keep a whole read of the socket alive. Strings are copies.
+    // Have Node buffer strings, which are copies. Each `Buffer` would keep a whole read of the socket alive.
     this.#source.pause().setEncoding("latin1");
     this.#charge(PAUSED_BYTES);
   }

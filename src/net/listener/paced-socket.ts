@@ -43,7 +43,7 @@ export class PacedSocket extends Duplex {
   #chargedBytes = 0;
 
   constructor(socket: Socket, account: Account) {
-    // `socket.closed` turns true before the event, and the account closes only with the event.
+    // Track the "close" event, at which the memory account closes. `socket.closed` turns true earlier.
     let hasClosed = false;
     socket.once("close", () => (hasClosed = true));
     super({
@@ -105,7 +105,7 @@ export class PacedSocket extends Duplex {
     this.#chargeWaitingBytes();
   }
 
-  /** Returns whether another piece can follow. */
+  /** Passes up to `maxBytes` from the socket to the parser. Returns whether another piece can follow. */
   #passPiece(maxBytes: number): boolean {
     const socket = this.#socket;
     // The socket reports its end only to a `read`, so an empty buffer is read even if the parser wants nothing.

@@ -19,7 +19,7 @@ const UNAUTHENTICATED_SHARE = 1 / 4;
 const LAST_UNAUTHENTICATED_SHARE = 1 / 16;
 /** Unauthenticated clients get no more than this, however large the member is. It has room for 256 TLS handshakes. */
 const MAX_UNAUTHENTICATED_BYTES = 16 * 1024 * 1024;
-/** The share that connections and watches may keep, and the share up to which modest accounts may keep more. */
+/** The share of the limit for open connections and watches. Small accounts may go on up to `LAST_KEPT_SHARE`. */
 const KEPT_SHARE = 5 / 8;
 const LAST_KEPT_SHARE = 3 / 4;
 /** New work may fill this share of the room. The rest is for what cannot be refused, such as the results of writes. */

@@ -20,7 +20,7 @@ export function createCountedServer(
   serve: (request: CountedRequest, response: CountedResponse) => void,
 ): Server {
   const connections = new WeakMap<Socket, CountedConnection>();
-  // Node answers some requests without a `request` event, such as one with a wrong `Expect`. The constructor sees all.
+  // Count requests in this constructor, because some get no `request` event, such as one with a wrong `Expect`.
   class Response extends CountedResponse {
     constructor(...parameters: [CountedRequest]) {
       super(...parameters);
@@ -34,7 +34,7 @@ export function createCountedServer(
   };
   const classes = { IncomingMessage: CountedRequest, ServerResponse: Response } as ServerOptions;
   const server = createServer({ ...options, ...classes, shouldUpgradeCallback }, (request, response) => {
-    // Node parses all that it has read, even after the socket is destroyed.
+    // Skip requests of a destroyed socket. Node still parses all that it had read from it.
     if (!request.socket.destroyed) serve(request as CountedRequest, response as CountedResponse);
   });
   return server.on("connection", (socket: Socket) => {
@@ -88,13 +88,13 @@ class CountedConnection {
    */
   upgraded(): void {
     this.#socket.off("data", this.#afterParser);
-    // The listener may still run once, for the chunk with the handshake.
+    // Make `#afterParser` charge nothing, because it may still run once, for the chunk with the WebSocket handshake.
     this.#parsedBytes = Infinity;
     this.#chargeUnparsed(0);
   }
 
   readonly #afterParser = ({ length }: Buffer): void => {
-    // A destroyed stream still emits what it has buffered, and ignores `pause`. That fails an assertion in Node's server.
+    // Drop a destroyed socket's buffered data. The socket ignores `pause`, which fails an assertion in Node's server.
     if (this.#socket.destroyed) return void this.#socket.removeAllListeners("data");
     const request = this.#request;
     // Node discards the body of a request that is already answered. With a `Content-Length`, it has no trailers.

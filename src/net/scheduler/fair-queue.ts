@@ -6,7 +6,7 @@ export interface Competitor {
   usedMs: number;
 }
 
-/** Longer than a time slice, so that a competitor that was idle goes before those that still wait in this round. */
+/** The credit of a competitor that was idle. It exceeds a time slice, so that one goes before those still waiting. */
 const HEAD_START_MS = 1;
 
 /**

@@ -103,7 +103,7 @@ export class Scheduler {
   #enqueue(queue: ScheduledQueue): void {
     let flow = this.#flows.get(queue.flow);
     if (flow === undefined) {
-      // A flow that comes back after a rest keeps its place, and so do its queues.
+      // Reuse the queue's former flow object, so that the flow and its queues keep their used time across a rest.
       flow =
         queue.queuedIn?.name === queue.flow ? queue.queuedIn : { name: queue.flow, queues: new FairQueue(), usedMs: 0 };
       this.#flows.set(flow.name, flow);

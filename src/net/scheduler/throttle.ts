@@ -55,7 +55,7 @@ export class Throttle {
     this.#last = now;
     const elapsedMs = now.nowMs - last.nowMs;
     const excessMs = this.#excessMs + now.waitedMs - last.waitedMs - elapsedMs * WAITING_SHARE;
-    // After a break, the measurements say nothing about the present.
+    // Start over if the last measurement of CPU waiting is too old to say anything about the present.
     const isFresh = elapsedMs < IDLE_AFTER_MS;
     this.#excessMs = isFresh ? Math.min(Math.max(excessMs, -TOLERANCE_MS), TOLERANCE_MS) : -TOLERANCE_MS;
     if (isFresh && now.revision !== last.revision) this.#writtenAtMs = now.nowMs;

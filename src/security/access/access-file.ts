@@ -74,7 +74,7 @@ const ruleFields = object<
     serviceAccount: nonEmptyText,
     token: nonEmptyText,
     commonName: nonEmptyText,
-    // An unset variable in a template gives an empty prefix, which would cover all keys.
+    // Refuse an empty prefix, which would cover all keys. An unset variable in a template can produce one.
     prefix: nonEmptyText,
     may: oneOf("read", "write", "backup"),
     maxBytes: integer,
@@ -107,7 +107,7 @@ const accessFile = object<AccessFile>(
       "namespace",
       "audience",
     ]),
-    // The API server writes these keys, and RFC 7517 lets it add fields to them.
+    // Allow unknown fields in a JWK, because RFC 7517 lets the Kubernetes API server add some.
     tokenKeys: object<NonNullable<AccessFile["tokenKeys"]>>({ keys: listOf(anyObject) }, ["keys"]),
     tokens: listOf(object<StaticToken>({ name: nonEmptyText, sha256: digest }, ["name", "sha256"])),
     rules: readRules,

@@ -17,7 +17,7 @@ type Certificate = Validity & { readonly pair: CertifiedKey };
 const CLOSED: AccessFile = { clients: "Require", rules: [] };
 /** The size limit of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;
-/** Peers see this certificate too, and OpenSSL refuses a chain of over 100 KiB. */
+/** The size limit of `tls.pem`. Peers get its certificates too, and OpenSSL refuses a chain of over 100 KiB. */
 const MAX_TLS_BYTES = 64 * 1024;
 const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 

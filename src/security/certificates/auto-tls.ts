@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { certificatesIn } from "./pem.ts";
 import { readTlsFiles, type TlsFiles } from "./tls-settings.ts";
 
-/** A unit of time. */
+/** A year of 365 days, the unit of a certificate's lifetime. */
 const YEAR_MS = 365 * 24 * 3_600_000;
 /** The certificate's lifetime. etcd's default is one year, but a renewal locks out every client that trusts a copy. */
 const DEFAULT_YEARS = 100;

@@ -101,7 +101,7 @@ async function issue(
 
 function commonFields({ now = Date.now(), lifetimeMs }: Validity, defaultLifetimeMs: number) {
   return {
-    // The first byte keeps the number positive.
+    // The leading 01 keeps the serial number positive.
     serialNumber: `01${randomBytes(16).toString("hex")}`,
     notBefore: new Date(now - HOUR_MS),
     notAfter: new Date(now + (lifetimeMs ?? defaultLifetimeMs)),

@@ -18,9 +18,9 @@ export function revokedSerials(file: Buffer): Set<bigint> {
   return new Set(lists.flatMap((der) => [...valuesIn(der)].flatMap(serialsOf)));
 }
 
-/** See RFC 5280, section 5.1. */
+/** The revoked serial numbers in one certificate revocation list (RFC 5280, section 5.1). */
 function serialsOf(list: Value): bigint[] {
-  // OpenSSL checks the structure.
+  // Let OpenSSL validate the revocation list: this call throws if it is malformed.
   createSecureContext({ crl: `-----BEGIN X509 CRL-----\n${list.whole.toString("base64")}\n-----END X509 CRL-----` });
   const fields = [...valuesIn(firstIn(list, SEQUENCE).content)];
   const [_algorithm, _issuer, entries] = fields.filter(({ tag }) => tag === SEQUENCE);

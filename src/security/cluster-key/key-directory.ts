@@ -39,7 +39,7 @@ export function keyPaths(directory: string): readonly string[] {
 
 /** A warning for each of these key files that every user can read. Skips files that do not exist. */
 export async function warningsAboutKeys(paths: readonly (string | undefined)[]): Promise<string[]> {
-  // Windows has no such modes.
+  // Skip the check on Windows, which has no Unix file modes.
   if (process.platform === "win32") return [];
   const warnings: string[] = [];
   for (const path of paths.filter((given) => given !== undefined)) {

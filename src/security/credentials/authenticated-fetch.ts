@@ -99,7 +99,7 @@ async function openRoute(url: URL, route: Route, signal: AbortSignal): Promise<D
     signal.throwIfAborted();
     const cause = late.aborted ? new Error(`no connection within ${CONNECT_MS} ms`) : error;
     if (route.tls) throw dialError(new URL(url.href.replace(/^http:/, "https:")), cause, signal);
-    // The cause lets a caller explain an https URL that lacks credentials.
+    // Attach the original error, so that a caller can tell when an https URL failed for lack of credentials.
     throw Object.assign(dialError(url, cause, signal) as Error, { cause });
   });
   return { socket, headers: {} };
@@ -118,7 +118,7 @@ async function requestOver(open: Open, url: URL, init: FetchOptions, signal: Abo
         createConnection: () => socket,
         signal,
       };
-      // After the answer 101, Node.js closes the request without a response, and no abort has an effect anymore.
+      // Reject on "close" too: after status 101, Node.js closes the request without a response, and ignores an abort.
       const closed = (): void => reject(new Error("the connection was closed"));
       request(options, resolve).on("error", reject).on("close", closed).end(body);
     });

@@ -18,7 +18,7 @@ export interface AuditOutput {
  * cannot drown out the refusals of known clients.
  */
 const LINES_PER_SECOND = 10;
-/** A recurring request is logged once in this many seconds. Beyond this many clients, each request is. */
+/** A client's recurring request is logged once per `seconds`. Beyond `clients` clients, every request is logged. */
 const RECURRING = { seconds: 600, clients: 100 };
 
 /** Logs and counts refusals. It never sees tokens or values. */

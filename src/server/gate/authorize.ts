@@ -20,7 +20,8 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
     case "delete":
       return authorizeRange(permissions, "write", oneKey(command.key));
     case "transaction":
-      // Even a read-only transaction is written to the log, and its result may be kept in the state.
+      // Only writers may run transactions: even a read-only one goes into the log, and its result may stay in the
+      // state.
       return authorizeTransaction(permissions, command.transaction) ?? forWriters(permissions, "run transactions");
     case "openSession":
     case "closeSession":
@@ -30,7 +31,7 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
     case "revokeLease":
       return forWriters(permissions, "use leases");
     case "changeUsers":
-      // Readers must log in too. Any other change could lock clients out of keys that this client may not write.
+      // Allow only logins. Any other change of users could lock clients out of keys that this client may not write.
       return command.change.kind === "logIn" ? null : { action: "change etcd's users" };
     default:
       return { action: `send the command ${command.type}` };
@@ -63,7 +64,7 @@ function authorizeTransaction(permissions: Permissions, transaction: Transaction
   return denial;
 }
 
-/** Previous values need no check of their own, because `write` includes `read`. */
+/** Checks one step of a transaction. Returning previous values needs no check, because `write` includes `read`. */
 function authorizeStep(permissions: Permissions, step: Operation): Denial | null {
   switch (step.type) {
     case "put":

@@ -25,7 +25,7 @@ export interface ClientHost {
 }
 
 const MAX_LOGGED_KEY_BYTES = 128;
-/** A client can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
+/** Ends a revoked client's watches in time slices, as it can have tens of thousands (rule 26, bounded work). */
 const REVOCATIONS = new TaskQueue("revocations");
 
 /** A principal, its current permissions, and the open connections that must close when it loses a permission. */

@@ -186,7 +186,7 @@ export class AuthorizedService implements Service {
       if (!client.permissions.read.isAll && !client.permissions.backup) throw client.deny({ action: EXPORT });
       backup.checkMemory();
     };
-    // A mere reader gets no password hashes. While authentication is enabled, only the root role gets here.
+    // Hide users and password hashes from a mere reader. With authentication enabled, only the root role gets here.
     const { auth } = backup.keyspace;
     const seesUsers = auth.enabled || client.permissions.backup || client.permissions.write.isAll;
     const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };

@@ -113,7 +113,7 @@ export class Gate implements AccessControl {
     return this.#sharedClient(this.#anonymous(socket instanceof TLSSocket, address), address);
   }
 
-  /** Cached, because etcd's API asks for the client of every request. */
+  /** The `AdmittedClient` for a principal or address. It is cached, because etcd's API needs it for every request. */
   #sharedClient(principal: Principal, address?: string): AdmittedClient {
     const name = address ?? nameOf(principal);
     const known = this.#shared.get(name);

@@ -149,7 +149,7 @@ async function grantLease(
   { ttlMs, id }: ReturnType<typeof grantBody>,
   retry: RetryToken,
 ): Promise<object> {
-  // A repeated request must get the same nonce, or it would count as another request.
+  // Derive the nonce from the idempotency key, if any. With a new nonce, a retry would count as a different request.
   const nonce =
     retry.kind === "key" ? hash("sha256", `${retry.key} ${id ?? ""}`, "buffer").readUIntLE(0, 6) : randomNonce();
   const command = { type: "grantLease", id: id ?? randomLeaseId(), ttlMs, nonce, retry } as const;

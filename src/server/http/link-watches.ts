@@ -64,7 +64,7 @@ export class LinkWatches {
 
   /** Returns false if there is no such watch: the member may have just ended it. */
   close(id: number): boolean {
-    // The pending changes may be for this watch, too.
+    // Send the pending changes first, because some may be for the watch that is closing.
     this.flush();
     this.#open.get(id)?.close();
     this.#paused.delete(id);

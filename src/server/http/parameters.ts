@@ -21,7 +21,7 @@ export const flag = described(
   mapped(oneOf("true", "false"), (word) => word === "true"),
 );
 
-// A watch keeps these bytes, so they must not share Buffer's pool.
+// Reads a parameter as bytes. They are copied out of Buffer's shared pool, because a watch keeps them for long.
 export const anyBytes = mapped(text, (bytes): Uint8Array => new Uint8Array(Buffer.from(bytes, "latin1")));
 
 /** Accepts only UTF-8, because a key or prefix in another encoding, such as Latin-1, would silently match nothing. */

@@ -21,7 +21,7 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
   open(client: AdmittedClient, create: (onEnd: () => void) => Stream): Stream {
     const { flow } = client;
     if (!needsNoShare(client) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
-    // A stream can end while it is created.
+    // `onEnd` becomes null if the stream ends during `create`. Such a stream is not added to the pool.
     let onEnd: (() => void) | null = () => (onEnd = null);
     const stream = create(() => onEnd?.());
     if (onEnd === null) return stream;

@@ -9,7 +9,7 @@ import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { type Problem, isLive } from "../../engine/member/status.ts";
 
-/** `member` is null before the bootstrap, and when the directory is fenced. */
+/** The inputs of `sampleMember`. `member` is null before the bootstrap, and when the directory is fenced. */
 export interface SampleSources {
   readonly storage: MemberDirectory;
   readonly member: Member | null;

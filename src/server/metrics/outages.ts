@@ -65,7 +65,7 @@ export class Outages {
     const member = this.#member;
     if (member.applier.leaderChanges === this.#election) return;
     this.#election = member.applier.leaderChanges;
-    // A member that only catches up on an election does not know when it happened.
+    // Record an outage only if this member took part in the election. One that catches up later cannot time it.
     const isWitness = member.knowsLatestElection && ballotsEqual(member.core.ballot, this.#votedFor);
     if (!isWitness || this.#election === 1) return;
     const startMs = Math.max(this.#servedAtMs, member.state.loggedAtMs);

@@ -13,7 +13,7 @@ export interface PeerSample {
    * peer.
    */
   readonly lagSlots: number | null;
-  /** The recent peak. Null until it is measured. */
+  /** The recent peak of the round-trip time to this peer. Null until it is measured. */
   readonly roundTripSeconds: number | null;
   readonly queuedBytes: number;
   readonly sentMessages: number;

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-/** A scrape takes about 2 ms, so scrapes get at most a few percent of the member's time. */
+/** The shortest pause between scrapes. One takes about 2 ms, so they use at most a few percent of the member's time. */
 const GAP_MS = 50;
 
 /**

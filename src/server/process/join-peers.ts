@@ -65,7 +65,7 @@ export function createStart(parts: JoinParts): MemberStart {
     onlyBootstraps,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
-    // With port 0 the kernel picks a new port, which no former peer can know. So there is no call to wait for.
+    // Do not wait for former peers to connect on port 0: the kernel picks a new port, which none of them can know.
     listenMs: "port" in settings.address && settings.address.port === 0 ? 0 : LISTEN_MS,
     wasStopped: () => parts.mismatchWindow.isRenewed,
     note,

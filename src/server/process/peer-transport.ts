@@ -46,7 +46,7 @@ export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
     const target = new URL(url);
     const addresses = await names.find(hostOf(target));
     let failure: unknown;
-    // A name can have an IPv4 and an IPv6 address, while the member listens on only one of them.
+    // Try each address: a name can have an IPv4 and an IPv6 address, while the peer listens on only one of them.
     for (const address of addresses) {
       target.hostname = isIPv6(address) ? `[${address}]` : address;
       try {

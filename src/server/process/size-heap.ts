@@ -47,7 +47,7 @@ export function restartWith(flags: readonly string[] = []): void {
   const missing = [...flags, ...NODE_FLAGS].filter((flag) => !givenFlags().includes(flag));
   if (missing.length === 0 || !canRestart(args)) return;
   flushCompileCache();
-  // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
+  // `--disable-sigusr1` keeps that signal from opening the inspector before the new program can ignore it.
   const command = [process.execPath, "--disable-sigusr1", ...missing, ...process.execArgv, ...args];
   process.execve?.(process.execPath, command, process.env);
 }
@@ -74,8 +74,8 @@ function heapFlag(space: "min-semi" | "max-semi" | "initial-old" | "max-old", by
 }
 
 /**
- * A restart closes all descriptors but the standard streams, and so the channel to a process manager such as pm2. And a
- * profiler's signal that arrives during the restart kills the process.
+ * Whether the process can safely re-execute itself. That closes all descriptors but the standard streams, including the
+ * channel to a process manager such as pm2. And a profiler's signal that arrives meanwhile kills the process.
  */
 function canRestart(args: readonly string[]): boolean {
   const settings = [

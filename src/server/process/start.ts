@@ -314,7 +314,7 @@ class MemberProcess<S extends MemberService> {
     });
   }
 
-  /** The member's port and those of its plugin share the process's file descriptors. */
+  /** The connection limit of one port. With a plugin's port, such as etcd's, each gets half of the file descriptors. */
   #maxConnections(): number {
     const { options, plugin } = this.#parts;
     const files = openFilesLimit();
@@ -348,7 +348,7 @@ class MemberProcess<S extends MemberService> {
         },
       },
       gate: this.#access,
-      // Without a cluster there is no data to protect, and the member does not know its host names yet.
+      // Allow any `Host` before the bootstrap: there is no data to protect, and the member does not know its names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
       accounting: this.#accounting,
       maxConnections: this.#maxConnections(),

@@ -12,7 +12,7 @@ import type { DiskGauge } from "./disk-gauge.ts";
 import { LogTail } from "./log-tail.ts";
 import type { ServiceParts } from "./member-service.ts";
 
-/** The log stays for the watermarks of this many seconds, because a second archiver may be a little behind the first. */
+/** How many seconds the log is kept after it was archived, because a second archiver may be a little behind. */
 const KEPT_WATERMARKS = 3;
 /** A disk needs this much free space, and room for a snapshot, to keep any log for an archiver. */
 const SPARE_BYTES = 128 * 1024 * 1024;

@@ -20,7 +20,7 @@ export class DiskGauge {
     this.#measuring = true;
     const disk = await statfs(this.#directory).catch(() => null);
     this.#measuring = false;
-    // Some network file systems report no size.
+    // Keep the previous sizes if `statfs` failed or reports no size, as some network file systems do.
     if (disk === null || disk.blocks === 0) return;
     const { walBytes, snapshotBytes } = this.#storage.stats();
     this.freeBytes = disk.bavail * disk.bsize;

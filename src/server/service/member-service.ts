@@ -225,7 +225,7 @@ export class MemberService<M extends Member = Member> implements Service {
     const outages = new Outages(member, Date.now);
     member.listen({ everySecond: () => outages.look(), applied: () => outages.applied() });
     this.#outages = outages;
-    // The fence may have come while the state was being restored.
+    // Pass on a fence that was recorded while the state was being restored, before `member` existed.
     if (this.#fence !== null) member.fence(this.#fence);
   }
 
@@ -355,7 +355,7 @@ export class MemberService<M extends Member = Member> implements Service {
     };
   }
 
-  /** Only the store counts revisions. */
+  /** Null for a state machine without revisions. `StoreService` overrides it. */
   protected get revision(): number | null {
     return null;
   }

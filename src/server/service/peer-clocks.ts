@@ -1,9 +1,9 @@
 import { exchange, type Fetch } from "../../engine/calls/http-call.ts";
 import type { PeerStatus } from "../../api/types.ts";
 
-/** Clocks drift slowly, so a rare check is enough. */
+/** How often to compare a peer's clock with ours. Clocks drift slowly, so a rare check is enough. */
 const ASK_EVERY_MS = 20_000;
-/** For one check: four round trips and no sync. */
+/** The timeout for asking a peer for its time, which takes four round trips and no disk sync. */
 const TIMEOUT_MS = 5_000;
 /** Smaller clock skew is not reported, because token validation tolerates it. */
 const REPORTED_SKEW_MS = 60_000;

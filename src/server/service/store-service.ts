@@ -22,7 +22,7 @@ const RETENTION_WARNING_MS = 60_000;
 
 /** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */
 export class StoreService extends MemberService<StoreMember> {
-  /** The commands of the API are those of this machine, so a write needs no translation. */
+  /** `write` is just `submit`, because the API's commands are already those of the store's state machine. */
   override readonly write = this.submit;
   readonly #retention: Retention;
   readonly #ownTaskQueue = new TaskQueue("member");
@@ -81,7 +81,7 @@ export class StoreService extends MemberService<StoreMember> {
     if (member === null) return done(this.noMember());
     const answer = (error: SynodError | null): void =>
       error === null ? answerInSlices(job ?? new Job(this.#ownTaskQueue), member, query, done) : done(error);
-    // A lagging member may not have reached this revision yet.
+    // Make a local read linearizable if it asks for a revision that this member has not reached yet.
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }
 

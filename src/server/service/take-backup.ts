@@ -25,7 +25,7 @@ export async function takeBackup(
       throw new SynodError("SYNOD_ERR_BUSY", "This member is applying a large write. Try the backup again.");
     await pause(APPLYING_PAUSE_MS);
   }
-  // The state is in memory, so it can still be rescued from a member whose disk hangs.
+  // Allow a backup despite a stalled disk, because the state is in memory and can still be rescued.
   const { refusal } = member.status;
   if (refusal !== null && refusal.code !== "SYNOD_ERR_DISK_STALLED") throw refusal;
   const { state } = member;
