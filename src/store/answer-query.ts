@@ -58,7 +58,7 @@ function* answerRange({ store }: Keyspace, query: RangeQuery): Steps<Omit<RangeR
   const revision = query.revision === 0 ? store.revision : query.revision;
   checkRevision(store, revision, query);
   const answer = yield* readRange(store, query, revision);
-  // The revision may have been compacted in the meantime.
+  // Check again, because the revision may have been compacted between the steps of the read.
   checkRevision(store, revision, query);
   return answer;
 }

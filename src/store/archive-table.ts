@@ -8,7 +8,9 @@ export const MAX_ARCHIVES = 8;
 export interface ArchiveWatermark {
   /** The archive's name. A command with the empty name forgets all archives. */
   readonly name: string;
-  /** Higher than every version that the author of this watermark has seen. */
+  /**
+   * Orders the reports, so that a late or repeated one is ignored. It exceeds every version that its sender has seen.
+   */
   readonly version: number;
   /** The archiver still needs the log above this slot. */
   readonly neededAbove: number;
@@ -20,9 +22,9 @@ export interface ArchiveWatermark {
   readonly sinceMs: number;
   /** The archiver's last error. Empty while the archiver works. */
   readonly error: string;
-  /** Empty, or the command that makes a restore give this cluster's state and not another timeline's. */
+  /** The command that makes restores use this cluster's timeline. Empty unless the archive has a competing timeline. */
   readonly choose: string;
-  /** Empty, or a fault that leaves the newest state restorable. */
+  /** A problem in the archive that leaves the newest state restorable. Empty if there is none. */
   readonly warning: string;
 }
 
@@ -45,7 +47,7 @@ export class ArchiveTable implements StateTable {
   watermarks: readonly ArchiveWatermark[] = [];
   /** The last slot that changed etcd's users. Such a write has no revision. */
   usersSlot = 0;
-  /** Watermarks up to this version are forgotten. */
+  /** The version of the last command that forgot all archives. Late reports up to this version are ignored. */
   #forgotten = 0;
 
   get version(): number {

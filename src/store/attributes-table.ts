@@ -24,7 +24,10 @@ export interface VersionedAttributes {
 
 const RECORD_KIND = 11;
 
-/** This table is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
+/**
+ * The members' attributes for etcd's API. The table is small and rarely changes, so its only operation is a
+ * compare-and-swap of all entries.
+ */
 export class AttributesTable implements StateTable, VersionedAttributes {
   readonly recordKind = RECORD_KIND;
   version = 0;

@@ -74,7 +74,8 @@ export class CommandFields {
         this.bodyStart = this.#parseRetry(bytes);
         return;
       case COMMANDS.grantLease.code:
-        // The id is not part of the body: a member picks another one each time that an HTTP client repeats a grant.
+        // The lease id is left out of the body, which must be equal in all retries: a member picks a new id each time
+        // that an HTTP client repeats a grant.
         this.bodyStart = this.#parseRetry(bytes) + LEASE_BYTES;
         this.lease = i64(bytes, this.bodyStart - LEASE_BYTES);
         this.ttlMs = u53(bytes, this.bodyStart);
@@ -123,7 +124,7 @@ export class CommandFields {
     if (this.code === COMMANDS.delete.code) end(bytes, this.keyEnd);
   }
 
-  /** Returns where the body starts. */
+  /** Parses the command's retry token, and returns the offset of the body that follows it. */
   #parseRetry(bytes: Uint8Array): number {
     need(bytes, 1, 1);
     this.retry = bytes[1] as number;
@@ -136,7 +137,7 @@ export class CommandFields {
         this.session = u53(bytes, 2);
         this.sequence = u53(bytes, 10);
         this.acknowledged = u53(bytes, 18);
-        // A client cannot have the result of a request that it is still sending.
+        // Reject a request that acknowledges its own result, which the client cannot have yet.
         if (this.acknowledged >= this.sequence) throw new DecodeError("the sequence number is already acknowledged");
         return 26;
       default:

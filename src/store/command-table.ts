@@ -125,7 +125,7 @@ export const COMMANDS = {
     code: 20,
     since: 1,
     result: "alarmSet",
-    // The table is tiny, and a full cluster must be able to disarm an alarm.
+    // Alarms do not count as growth: they are tiny, and a cluster that is out of space must be able to disarm one.
     growsState: false,
     repeatable: "never",
     sender: "etcdPort",

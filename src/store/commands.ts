@@ -107,7 +107,7 @@ export function encodeCommand(command: Command): Uint8Array {
     : pooledCopy(writeCommand(shared.reset(), command).view());
 }
 
-/** For commands whose size is known only once they are written. */
+/** Encodes a command whose size is not known in advance, in a buffer that grows as needed. */
 function encodeOfAnySize(command: Command): Uint8Array {
   const writer = writeCommand(growing.reset(), command);
   if (writer.length <= LARGEST_SHARING) return pooledCopy(writer.view());

@@ -24,7 +24,7 @@ export function byteStringOf(bytes: Uint8Array, start = 0, end = bytes.length): 
   return text;
 }
 
-/** Keys of eight bytes are common, for example generated ids. This takes a quarter of the time of the general path. */
+/** A fast path of `byteStringOf` for keys of eight bytes, such as generated ids. It takes a quarter of the time. */
 function eightBytes(bytes: Uint8Array, at: number): ByteString {
   return String.fromCharCode(
     bytes[at] as number,

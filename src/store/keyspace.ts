@@ -59,7 +59,7 @@ export class Keyspace {
   }
 
   #detach(key: Uint8Array): void {
-    // Usually no key has a lease, so writes can skip the lookup.
+    // Skip looking up the key's lease in the common case that no key has one.
     if (this.#leasedKeys.size === 0) return;
     const lease = this.current(key)?.lease ?? NO_LEASE;
     if (lease === NO_LEASE) return;

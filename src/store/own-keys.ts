@@ -5,8 +5,9 @@ import { byteStringOf } from "./key.ts";
 export const OWN_SUFFIX = "~synod";
 
 /**
- * The end of a contender's key, or of the record of a scheduled job. Any other key is data, even with the suffix. The
- * effect of commands depends on this pattern, so a change needs a new state version.
+ * Matches the keys that synod's client creates: that of a lock's holder or waiter, and a scheduled job's last tick. Any
+ * other key is user data, even if it ends in `~synod`. The effect of commands depends on this pattern, so a change
+ * needs a new state version.
  */
 const OWN_ENDING = /(\/[0-9a-f]{1,16}(-\d{1,9})?|\.last-tick)~synod$/;
 const LONGEST_ENDING = 33;

@@ -47,7 +47,8 @@ export function* readRange(
     total += passing.length;
     bytes += sizeOf(passing);
     found.push(...passing);
-    // The first item is returned whatever its size, so only a second one shows that there is more.
+    // An unsorted read can stop once it has more than it may return. That takes at least two items, because the first
+    // is returned whatever its size.
     if (order === undefined && (found.length > limit || (bytes > maxBytes && found.length > 1))) break;
     if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP.value)
       found = yield* shortlist(found, order, limit);
@@ -89,7 +90,10 @@ function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<r
   }
 }
 
-/** Drops the items that `best` would not return. Later keys can be added to the rest. */
+/**
+ * Keeps only the first `limit` items in `order`, to bound the memory of a sorted read. The caller can append later keys
+ * to the result, and pass it to `best`.
+ */
 function* shortlist(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
   const kept = yield* best(items, order, limit);
   return order.by === "key" && order.descending ? kept.reverse() : kept;

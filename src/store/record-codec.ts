@@ -66,7 +66,7 @@ export function readRangeQuery(reader: ByteReader): RangeOperation {
   const end = reader.bytes();
   const revision = flags & HAS_REVISION ? positive(reader.u53()) : 0;
   const limit = flags & HAS_LIMIT ? positive(reader.u53()) : 0;
-  // Spreading the optional fields would take longer than all the rest.
+  // Assign the optional fields one by one, because object spreads would take longer than the rest of the decoding.
   const query: Writable<RangeOperation> = { type: "range", start, end, revision, limit };
   if (flags & (ONLY_KEYS | ONLY_COUNT)) query.only = flags & ONLY_KEYS ? "keys" : "count";
   if (flags & HAS_FILTER) query.filter = readFilter(reader);
@@ -76,7 +76,10 @@ export function readRangeQuery(reader: ByteReader): RangeOperation {
   return query;
 }
 
-/** Every query has exactly one encoding, so a field whose flag is set must not be zero. */
+/**
+ * Rejects 0 in an optional field that is present. Zero is encoded by omitting the field, so that every query has
+ * exactly one encoding.
+ */
 function positive(value: number): number {
   if (value === 0) throw new DecodeError("a range field is zero although its flag is set");
   return value;

@@ -40,7 +40,7 @@ export type StoreResult =
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
   | { readonly type: "alarmSet"; readonly changed: boolean }
-  /** The sender reads the member attributes to see whether its swap took effect. */
+  /** The result of `swapAttributes`, whether or not it took effect. The sender reads the attributes to find out. */
   | { readonly type: "attributesOffered" }
   | { readonly type: "archiveMarked" }
   | { readonly type: "usersChanged" }
@@ -89,7 +89,9 @@ function countResults({ results }: TransactionResult): number {
   return results.reduce((sum, each) => sum + 1 + (each.type === "transaction" ? countResults(each) : 0), 0);
 }
 
-/** The result that a retry gets. The records that a transaction read could take any amount of memory. */
+/**
+ * The result to keep for retries. It omits the records that a transaction read, which could take any amount of memory.
+ */
 export function remembered(result: StoreResult): StoreResult {
   if (result.type !== "transaction") return result;
   const { revision, succeeded, results } = withoutRecords(result);

@@ -252,13 +252,17 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#applyParsed(command);
   }
 
-  /** Permissions are checked as of this point in the log, not as of the time the request arrived. */
+  /**
+   * Applies a command from the etcd port if its user has permission. Permissions are checked at this point in the log,
+   * not when the request arrived.
+   */
   #applyForEtcdPrincipal(bytes: Uint8Array): Execution<StoreResult> {
     const command = withoutEtcdPrincipal(bytes);
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
     const principal = principalOf(bytes);
-    // etcd lets every user grant leases. One that may write no key must not be able to fill the quota with them.
+    // Limit the leases of a read-only user. etcd lets every user grant leases, but one that may write no key must not
+    // be able to fill the memory quota with them.
     if (this.#fields.code === COMMANDS.grantLease.code && !this.#owner.confined && isReadOnly(this.users, principal))
       this.#owner = { ...this.#owner, name: `user:${principal.user}`, maxKeptBytes: LIMITS.keptBytes.value };
     const result = applyUserRules(this.#tables, principal, command);
@@ -306,8 +310,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   /**
-   * The original result of a retried write, or else the refusal of an alarm. Null if the write must be executed, and
-   * its result recorded.
+   * The result of a write that must not be executed: the first result if it is a retry, or a refusal if an etcd alarm
+   * blocks it. Null if the write must be executed, and its result recorded.
    */
   #earlier(command: Uint8Array): StoreResult | null {
     const earlier = this.#repetition(command);
@@ -480,7 +484,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
     super.beginNewCluster(nowMs);
   }
 
-  /** The checksum covers the sizes of the tables, because results do not show what expired. */
+  /**
+   * Expires idempotency keys and updates the checksum. The checksum includes the tables' sizes, because no result shows
+   * what expired.
+   */
   protected override commandEnded(): void {
     const { idempotencyKeys, leases, users, tokens, archive } = this.#tables;
     idempotencyKeys.expire(this.logTimeMs);

@@ -50,7 +50,10 @@ const NUMBERS = [
   "bytes",
 ] as const;
 const DIGEST_DIGITS = 12;
-/** A bucket lists by name. With padded slots, a listing never shows a new segment without the one before it. */
+/**
+ * Slots in file names are padded to this many digits. A bucket lists by name, so a listing then never shows a new
+ * segment without the one before it.
+ */
 const SLOT_DIGITS = 12;
 const PREFIX = String.raw`([0-9a-f]{32})\.(\d{1,6})-(\d{1,16})`;
 export const LOG_DIRECTORY = new RegExp(`^${PREFIX}/$`);

@@ -137,7 +137,7 @@ async function examine(store: BackupStore, files: readonly ArchiveFile[], listin
       corruption.set(backup.name, facts);
     } catch (error) {
       if (!isUnreadable(error)) throw error;
-      // An older header is no substitute, because its access rules may include a revoked permission.
+      // Do not fall back on an older backup's header, because its access rules may include a revoked permission.
       return { facts: null, corruption, unreadable: error as SynodError };
     }
   }

@@ -68,7 +68,8 @@ export async function choosePoint(catalog: Catalog, point: Point): Promise<Chose
     throw noRestorePoint(`Several timelines have that point. Choose one with --cluster: ${choices.join(", ")}.`);
   }
   if (found[0] === undefined) throw await unreachable(catalog, [...lineage.keys()], point);
-  // The newest rules apply to every point, so that a restore never brings back a revoked permission.
+  // Use the newest access rules even for an old restore point, so that a restore never brings back a revoked
+  // permission.
   return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].timeline)?.rules };
 }
 
@@ -135,7 +136,7 @@ async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number):
 async function momentsIn(store: BackupStore, file: ArchiveFile, timeMs: number): Promise<Moment[]> {
   if (!isSegment(file) || timeMs < file.earliestMs || timeMs > file.latestMs) return [file];
   const read = readSegment(store, file);
-  // At the very end of a corrupt segment, a full backup may have the same time.
+  // Tolerate a corrupt segment if `timeMs` is its last timestamp, because a full backup may cover that same moment.
   const entries = await (timeMs === file.latestMs ? orCorruption(store, file, read) : read);
   if (typeof entries === "string") return [{ ...file, latestMs: file.earliestMs }];
   return entries.map((each) => ({ slot: each.slot, revision: each.revision, latestMs: loggedAt(each) }));

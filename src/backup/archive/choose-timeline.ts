@@ -64,7 +64,7 @@ export function standingOf(catalog: Catalog, own: Timeline) {
   };
 }
 
-/** An empty store has revision 1. */
+/** Whether the timeline's cluster has never written a key. A new store has revision 1. */
 function isUnused({ end }: Timeline): boolean {
   return end.revision === 1;
 }
@@ -97,7 +97,8 @@ function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Su
     const [only, more] = timelines.filter((each) => each.cluster === cluster);
     return only && !more ? [{ cluster, timelineNumber: only.timelineNumber, revision }] : [];
   });
-  // The restore may have read another archive, where the same number means another timeline.
+  // Match the revision as well as the timeline's id, because the restore may have read another archive, where that id
+  // means another timeline.
   const seen = (archive?.ends ?? []).filter((end) =>
     timelines.some((each) => idOf(each) === idOf(end) && each.end.revision === end.revision),
   );
@@ -141,7 +142,7 @@ export async function chooseTimeline(catalog: Catalog, id?: string): Promise<Tim
   const why = left.length === 0 ? `nothing of cluster ${id}` : "several timelines, and none succeeds the others";
   const choices: string[] = [];
   for (const timeline of left.length === 0 ? timelines : left) choices.push(await describeTimeline(catalog, timeline));
-  // An unreadable header may hold the record that would decide.
+  // Mention an unreadable backup header in the error, because it may record which timeline succeeds the others.
   const causes = left.length === 0 ? [] : unreadableIn(catalog).slice(0, 1);
   throw noRestorePoint([`The archive has ${why}. ${CHOOSE_ONE}: ${choices.join(", ")}.`, ...causes].join(" "));
 }

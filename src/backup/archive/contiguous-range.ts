@@ -21,7 +21,7 @@ export function splitIntoRanges(files: readonly ArchiveFile[]): ContiguousRange[
     group.files.push(file);
     group.to = Math.max(group.to, file.slot);
   }
-  // An interrupted prune leaves some segments before the oldest full backup.
+  // Drop the ranges before the first one with a full backup. They are segments that an interrupted prune left behind.
   const oldest = groups.findIndex((group) => group.files.some(isBackup));
   return groups.slice(Math.max(0, oldest)).map(({ from, files }, index, kept) => {
     files.sort(byEnd);

@@ -28,7 +28,7 @@ export async function prune(catalog: Catalog, own: Timeline, retention: Retentio
     for (const base of oldBackups(timeline, retention).reverse()) {
       leaderMs ??= await retention.leaderMs();
       if (leaderMs - base.latestMs < retention.retentionMs) continue;
-      // An unreadable backup cannot take the place of older ones. The scrubber reports it.
+      // Delete older files only if this backup is readable and intact. The scrubber reports it if it is not.
       if (!(await isIntact(store, base).catch((error) => (isUnreadable(error) ? false : Promise.reject(error)))))
         continue;
       const expired = timeline.files.slice(0, timeline.files.indexOf(base));

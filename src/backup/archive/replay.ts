@@ -51,7 +51,8 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
   return {
     state,
     facts: { ...facts, slot, revision, checksum, loggedAtMs, keys: counts.keys, takenAt, rules },
-    // Members that chose the same revision must agree, although the archive has grown between their restores.
+    // Identify the state by timeline and revision, so that members that restore the same point get the same digest even
+    // if the archive has grown in between.
     digest: `${idOf(timeline)}-${revision}`,
   };
 }

@@ -32,7 +32,9 @@ import { removeLeftovers } from "./scratch-directory.ts";
 const SEGMENT_MS = 1_000;
 /** How often `save` and `report` check for work. */
 const LOOK_MS = 200;
-/** An unchanged report is repeated, because another archiver's may have replaced it. */
+/**
+ * How often the archiver resends an unchanged status report, because another archiver's report may have replaced it.
+ */
 const REPORT_MS = 10_000;
 /**
  * The pause between two inspections of the archive. It grows with the number of log directories, because a bucket
@@ -205,8 +207,8 @@ export class Archiver {
   async #close(writer: TimelineWriter, { cluster }: LogPage): Promise<"behind"> {
     if (cluster !== writer.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
-    // Another archiver may already have stored different entries for these slots. Only writes are worth the risk of
-    // contradicting it, so a few waiting renewals are dropped.
+    // Store the buffered entries only if they are due; a few lease renewals alone are dropped. Another archiver may
+    // have stored different entries for these slots, and only writes are worth the risk of contradicting it.
     if (writer.isDue) await writer.flush(this.#options.store);
     this.#writer = null;
     return "behind";
@@ -248,7 +250,8 @@ export class Archiver {
     // A restore of this cluster needs the header of its newest full backup, so an unreadable one is a failure.
     if (own?.unreadable !== undefined) throw own.unreadable;
     await this.#leaveIfForked(writer, own?.end);
-    // A copy of the cluster may have put its own full backup into this timeline.
+    // Check that a newly seen full backup is this cluster's, because a copy of the cluster may write to the same
+    // timeline.
     const newest = own?.files.findLast(isBackup);
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.writer !== writer);
     writer.compare(

@@ -32,7 +32,7 @@ export interface ArchiveOptions {
   /** A directory or an s3:// URL, and its store. */
   readonly archive: string;
   readonly store: BackupStore;
-  /** The members know the archive by this name. */
+  /** The archive's name in reports to the cluster. */
   readonly name: string;
   readonly members: Pick<ArchiverClient, "read" | "backup" | "report">;
   readonly retentionMs: number;
@@ -119,7 +119,10 @@ export class FullBackups {
     }
   }
 
-  /** The backup must not enter the timeline if the cluster was replaced, or went back in time, just before it. */
+  /**
+   * Verifies a new full backup. Throws if the cluster was replaced or rolled back just before it, because the backup
+   * then does not belong in this timeline.
+   */
   async #check(writer: TimelineWriter, file: string, scratch: string): Promise<CheckedBackup> {
     const checked = await this.#options.check(file, scratch, this.#signal);
     const { cluster, outcome } = await this.#options.members.read(writer);

@@ -20,7 +20,7 @@ const ENTRY_BYTES = 64;
 interface Opening {
   readonly store: BackupStore;
   readonly members: Pick<ArchiverClient, "read">;
-  /** The members know the archive by this name. */
+  /** The archive's name in reports to the cluster. */
   readonly name: string;
   readonly say: (line: string) => void;
 }
@@ -32,7 +32,7 @@ interface Opening {
  */
 export async function openTimeline({ store, members, name, say }: Opening, now: LogPage): Promise<TimelineWriter> {
   const { cluster } = now;
-  // This creates a missing directory.
+  // `stage` is called only to create the archive's directory if it is missing.
   await store.stage("");
   const top = await store.list();
   const numbers = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);
@@ -74,20 +74,25 @@ export async function openTimeline({ store, members, name, say }: Opening, now: 
 export class TimelineWriter {
   readonly cluster: string;
   readonly timelineNumber: number;
-  /** The newest full backup. Null while the end cannot be restored. */
+  /** The timeline's newest full backup. Null while no full backup allows restoring the newest archived entries. */
   backup: ArchiveFile | null;
-  /** The end of the last segment. */
+  /** The position at the end of the last stored log segment. */
   stored: Position;
-  /** The full backup that made the end restorable. A later one counts only once the log has reached it. */
+  /**
+   * The full backup with which the timeline became restorable. It counts as progress even while the stored log is
+   * behind it; later backups do not.
+   */
   #base: ArchiveFile | undefined;
   #page: Omit<LogPage, "entries">;
   #waiting: LogEntry[] = [];
   #waitingBytes = 0;
   /** Lower bounds for the time of the oldest write that is not yet read, and of the oldest that is not yet stored. */
   readonly #sinceMs = { read: 0, stored: 0 };
-  /** Where the archive had ended when it last could be restored. */
+  /**
+   * The last slot that the archive was known to be able to restore. It is `archivedSlot` while `#isConfirmed` is false.
+   */
   #earlierSlot: number;
-  /** Whether a listing of the whole archive has shown that `backup` leads to the end. */
+  /** Whether a listing of the whole archive has shown an unbroken log from `backup` to the timeline's end. */
   #isConfirmed = false;
   /**
    * Whether the cluster's watermark for this archive must be reset, for example because files were lost. A mere gap

@@ -51,9 +51,10 @@ export class BackupBucket implements BackupStore {
         ...files,
         ...directories.map(({ Prefix }) => ({ Key: Prefix, Size: 0 })),
       ])
-        // A slice of a string would keep the whole response in memory.
+        // Copy the name through a Buffer, because a sliced string would keep the whole response in memory.
         if (key && key !== query.Prefix) listing.set(Buffer.from(key.slice(this.#prefix.length)).toString(), bytes);
-      // A web server that is not S3 may answer with any page, and that must not pass for an empty archive.
+      // Reject a response that is no S3 listing, so that a page from some other web server does not pass for an empty
+      // archive.
       if (page.IsTruncated === undefined)
         throw new SynodError("SYNOD_ERR_BUCKET", `The answer for ${this.locate("")} is no list. Check the endpoint.`);
       if (!page.IsTruncated) return listing;
@@ -82,7 +83,8 @@ export class BackupBucket implements BackupStore {
     if (sent.bytes > MAX_UPLOAD_BYTES)
       throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
     const created = await this.#upload(name, () => createReadStream(staged), sent);
-    // If a response was lost, the retry finds our own upload. Only its bytes distinguish it from somebody else's.
+    // Compare the stored bytes even if the object already existed: after a lost response, the retry finds our own
+    // upload, and only its bytes distinguish it from somebody else's.
     const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
     if (kept.sha256 === sent.sha256) return;
     if (!created) throw nameTaken(this.locate(name));
@@ -114,7 +116,7 @@ export class BackupBucket implements BackupStore {
     const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
     return this.#request("upload", name, async ({ abortSignal, track }) => {
       const unreadable = Promise.withResolvers<never>();
-      // Opening the file can fail before the request reads from it.
+      // Listen for errors at once, because opening the file can fail before the upload reads from it.
       const file = open().on("error", unreadable.reject);
       const body = Readable.from(track(file), { objectMode: false }).on("error", unreadable.reject);
       try {
@@ -129,7 +131,7 @@ export class BackupBucket implements BackupStore {
     });
   }
 
-  /** Each request reads the credentials again, so new ones need no restart. */
+  /** The S3 client. It is recreated when the credential files change, so that new credentials need no restart. */
   get #s3(): S3 {
     const files = readCredentials();
     if (this.#client?.credentials !== files.join()) this.#client = { credentials: files.join(), s3: connect(files) };
@@ -157,7 +159,7 @@ function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3
   const { env } = process;
   const ignore = (): void => {};
   const agent = { keepAlive: true, maxSockets: 50, proxyEnv: env };
-  // The bucket's CA may be an intermediate one.
+  // Allow a partial chain, because the CA that is configured for the bucket may be an intermediate one.
   const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({
     region: env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || "us-east-1",
@@ -167,12 +169,12 @@ function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3
     responseChecksumValidation: "WHEN_REQUIRED",
     maxAttempts: 1,
     ...(accessKeyId && { credentials: { accessKeyId, secretAccessKey } }),
-    // If the SDK made the agents, it would ignore their options for large uploads.
+    // Pass our own HTTP agents. If the SDK created them, it would ignore their options for large uploads.
     requestHandler: {
       httpAgent: new http.Agent(agent),
       httpsAgent: new https.Agent({ ...agent, secureContext: createSecureContext(trust) }),
     },
-    // The SDK would print that it cannot retry an upload, just before we retry it.
+    // Silence the SDK, which would print that it cannot retry an upload just before we retry it.
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
   });
 }
@@ -184,7 +186,7 @@ interface Measured {
   readonly md5: string;
 }
 
-/** Stops reading once it has seen more than `maxBytes`. */
+/** The size and hashes of a stream. Stops reading once it has seen more than `maxBytes`. */
 async function measure(parts: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Measured> {
   const [sha256, md5] = [createHash("sha256"), createHash("md5")];
   let bytes = 0;

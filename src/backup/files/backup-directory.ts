@@ -48,9 +48,11 @@ export class BackupDirectory implements BackupStore {
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
     const path = this.locate(name);
     return reading(path, async () => {
-      // Most segments are tiny, and each read allocates a whole buffer.
+      // Keep the read buffer no larger than the file, because most log segments are tiny, and each read allocates a
+      // whole buffer.
       const highWaterMark = Math.min((await stat(path)).size || READ_BYTES, READ_BYTES);
-      // Opening the file can fail before `consume` reads from it. Its first read then throws.
+      // The empty listener prevents a crash if opening fails before `consume` reads. Its first read then throws the
+      // error.
       return consume(createReadStream(path, { highWaterMark }).on("error", () => {}));
     });
   }
@@ -64,7 +66,7 @@ export class BackupDirectory implements BackupStore {
       await clientFiles.makeDirectory(this.#directory);
       for (const name of await readdir(this.#directory)) {
         if (!STAGED.test(name)) continue;
-        // Another backup may finish and rename its file meanwhile.
+        // Skip a file that has vanished, because a concurrent backup may have finished and renamed it.
         const file = await stat(this.locate(name)).catch(() => null);
         if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
       }
@@ -111,7 +113,10 @@ function orGone<T>(call: Promise<T>): Promise<T | null> {
   return call.catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error)));
 }
 
-/** No backup is ever overwritten: it could be the only good one. */
+/**
+ * The error for a backup name that already exists. A backup is never overwritten, because it could be the only good
+ * one.
+ */
 export function nameTaken(location: string): SynodError {
   return new SynodError("SYNOD_ERR_BAD_REQUEST", `${location} exists. Nothing was changed. Choose a new name.`);
 }

@@ -7,7 +7,7 @@ import type { RecoveryPlan } from "./recover.ts";
 
 /** Refuses a recovery while the other members have a leader, because clients would then write to two clusters. */
 export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number): Promise<void> {
-  // An address does not say whether it names a port or a socket file.
+  // Try each member over both TCP and a Unix socket, because its address does not say which it uses.
   const signs = plan.others.flatMap((other) => [
     signOfService(plan, other, timeoutMs),
     signOfService(plan, other, timeoutMs, fetchWith({ route: { unix: true } })),
@@ -29,7 +29,7 @@ async function signOfService(
   via?: Fetch,
 ): Promise<string | null> {
   const url = new URL(`http://${address}/readyz`);
-  // Secure members show their status only to known callers, but their readiness to everybody.
+  // Ask `/readyz` too, because a secured member shows its status only to authenticated clients.
   const [status, response] = await Promise.all([
     fetchStatus(url.origin, timeoutMs, via && { fetch: via }),
     exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetchWithoutCredentials }).catch(() => null),

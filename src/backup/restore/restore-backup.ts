@@ -40,8 +40,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<NewIds | n
   await fileSystem.makeDirectory(directory);
   const made = await locked(fileSystem, directory, async () => {
     await requireEmptyDirectory(fileSystem, directory);
-    // A member that has waited in this directory gives up its id, because the bootstrap record of an empty cluster may
-    // name that id.
+    // Discard the id of a member that ran here without joining a cluster, because the bootstrap record of an empty
+    // cluster may name that id.
     if ((await fileSystem.list(directory)).includes(IDENTITY_FILE)) await commitReset(fileSystem, directory);
     await finishSwap(fileSystem, directory);
     const note = noteOf(options);
@@ -90,7 +90,7 @@ async function write(options: RestoreOptions, note: RestoreNote): Promise<NewIds
     round: 0,
   });
   await commitNewContents(fileSystem, directory);
-  // The new contents have their own note, if they need one.
+  // Remove the old `restoring.json`. The restored contents bring their own, if they need one.
   await removeNote(fileSystem, directory);
   return made;
 }

@@ -42,7 +42,7 @@ export async function restoreMember(location: string, options: RestoreOptions, n
     return null;
   }
   const backup = await readBackup(location, pointOf(point), narrator);
-  // The rules come first. Otherwise a failure in between would leave a member that is open to everybody.
+  // Install the access rules before the data, so that a failure in between cannot leave a member open to everybody.
   if (backup.facts.rules !== undefined) await keepRules(backup.facts.rules);
   return { ...backup, made: await writeDataDir(options, backup, narrator.progress) };
 }

@@ -52,7 +52,7 @@ export async function checkBackup(
   if (process.platform === "win32") return readBackup(location, point, narrator);
   const { verifyBackup } = await import("./verify-backup.ts");
   return narrator.progress("checking the backup", (report) => {
-    // The steps of reading show their own progress.
+    // Hide this progress line while `readBackup` shows its own.
     report(null);
     const read = (): Promise<ReadBackup> => readBackup(location, point, narrator).finally(() => report(""));
     return withScratch(scratch, (directory) =>

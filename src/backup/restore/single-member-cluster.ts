@@ -98,7 +98,8 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
     if (failure !== null) throw new SynodError("SYNOD_ERR_DISK", failure.message);
     if (from.how === "restored" || from.how === "recovered") state.beginNewCluster(nowMs);
     const { leaderBallot } = start;
-    // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
+    // Write the snapshot at slot 1 or later. Even a state that has applied no commands needs one, to record the
+    // revisions and session ids that must not be reused.
     const slot = Math.max(start.slot, 1) as Slot;
     const handle = { slot, leaderBallot, promised, cluster, configuration, configurationSlot };
     await storage.writeSnapshot(

@@ -19,7 +19,7 @@ export async function refuseStaleRestore(archive: string, point: Point): Promise
   if (leftOut === undefined) return;
   if (source && point.cluster?.startsWith(source.cluster) && mayOverrule(catalog, source)) return;
   const given = source === null ? "a source outside the archive" : `cluster ${await describeTimeline(catalog, source)}`;
-  // Without an id, the restore would refuse to choose between several candidates.
+  // With several candidate timelines, advise setting `cluster`, because a restore refuses to choose between them.
   const id = candidatesOf(catalog).length === 1 ? "remove cluster" : `set cluster to ${leftOut.id}`;
   const sentences = [
     `spec.restoreFrom names ${given}. That would leave out cluster ${await describeTimeline(catalog, leftOut)}.`,
@@ -38,7 +38,7 @@ function mayOverrule(catalog: Catalog, source: Timeline): boolean {
   const ancestors = source.facts?.origin.ancestors.map(({ cluster }) => cluster) ?? [];
   const mayBeLater = (each: Timeline): boolean => each !== source && !ancestors.includes(each.cluster);
   return catalog.timelines.filter(mayBeLater).every((each) => {
-    // Without its header, nobody can tell how a timeline began.
+    // Refuse if this timeline has replaced `source`, or has no readable backup header to tell how it began.
     if (each.facts === null || standingOf(catalog, each).pruned.includes(source)) return false;
     const seen = each.facts.origin.archive;
     return seen?.byClusterId !== true || seen.ends[0]?.cluster !== source.cluster;

@@ -17,7 +17,7 @@ import { drawNonceSeed } from "../../server/process/nonce-seed.ts";
 import { bootMember, DiskRelay } from "../../engine/member/boot.ts";
 
 const NAME = "scratch";
-/** The member writes only a few entries, so it need not reserve much space for its log. */
+/** Small WAL segments for the scratch member that verifies a backup, because it writes only a few entries. */
 const STORAGE = { segmentBytes: 256 * 1024 };
 /** How long the member may take to elect itself and commit a write. */
 const WRITE_MS = 60_000;

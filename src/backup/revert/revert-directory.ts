@@ -57,7 +57,7 @@ export class RevertDirectory implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await rm(this.preview, { force: true });
-    // This fails unless the directory is empty.
+    // Remove the directory only if it is empty; `rmdir` fails otherwise.
     await rmdir(this.#path).catch(() => {});
   }
 }

@@ -42,7 +42,7 @@ export async function* writeBack(
   }
 }
 
-/** Each write has the past value, and the revision that the key must still have. */
+/** Yields the writes of one pass. Each has the key's past value, and the mod revision that the key must still have. */
 async function* writesOf(files: RevertFiles, pass: (typeof PASSES)[number]): AsyncGenerator<KeyState, void> {
   for await (const { key, now, past } of sideBySide(readKeys(files.replaced), readKeys(files.past))) {
     if (now === null) continue;

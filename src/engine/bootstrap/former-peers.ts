@@ -4,17 +4,20 @@ import type { BootstrapRecord } from "../storage/interface.ts";
 import { ageMs } from "../storage/directory/origin.ts";
 
 /**
- * A member that bootstrapped alone stops if it finds its former cluster within this time. Later, it may hold too many
- * writes to give up. The time does not depend on the speed of disks or links.
+ * For this long after bootstrapping alone, a member stops serving if it detects the cluster that it belonged to before.
+ * Later it keeps serving, because stopping could discard too many writes. Slow disks or links do not extend this time.
  */
 export const MISMATCH_WINDOW_MS = 10 * 60_000;
 
-/** A member has dialed this one. It has proved the key or its certificate, if this member requires one. */
+/**
+ * An incoming connection from another member. The dialer has authenticated with the cluster key or its certificate, if
+ * this member requires one.
+ */
 export interface Call {
   readonly cluster: string;
   readonly name: string;
   readonly dialled: MemberId;
-  /** The addresses that the caller's configuration has for the caller, and for the member that it dialed. */
+  /** The dialer's address (`from`) and the address that it dialed (`to`), as the dialer's configuration lists them. */
   readonly from: string;
   readonly to: string;
 }
@@ -31,7 +34,10 @@ export function describeCaller({ name, cluster }: Call): string {
   return `${name} of cluster ${cluster}`;
 }
 
-/** Whether the cluster is new enough to stop for a former peer. The age is negative if the clock was set back. */
+/**
+ * Whether the cluster is so new that its member must still stop on a cluster id mismatch. The age is negative if the
+ * clock was set back.
+ */
 export function isInMismatchWindow(clusterAgeMs: number): boolean {
   return Math.abs(clusterAgeMs) < MISMATCH_WINDOW_MS;
 }

@@ -29,27 +29,31 @@ const NEEDS_RESERVATION =
 const LOST_DATA =
   "This member has lost its data, and replaces its old self. Check that its directory survives restarts.";
 
-/** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
+/**
+ * The HTTP calls to a member listed in `--peers`. Each has a timeout, and authenticates with the cluster key if there
+ * is one.
+ */
 export interface PeerCalls extends JoinCalls {
   status(): Promise<Report>;
 }
 
 /**
- * A timer that fires this late shows that the process was paused. It is half of a former peer's time for a handshake.
+ * If the `listenMs` timer fires this late, the process was paused and may have missed a former peer's dial, so it
+ * listens again. This is half of the time that such a peer has for its handshake.
  */
 const LATE_MS = 100;
 const MAX_LISTENS = 4;
 
 export interface JoinerParts extends Pace {
   readonly self: MemberInfo;
-  /** Sorted by name. The first one writes the bootstrap record. */
+  /** The members listed in `--peers`, sorted by name. The first of them creates the bootstrap record. */
   readonly peers: readonly Peer[];
   readonly existing: boolean;
   /** Use `peers` only to bootstrap. To join an existing cluster, the member then needs `etcdctl member add`. */
   readonly onlyBootstraps?: boolean;
   readonly tokenHash?: string;
   readonly hasKey: boolean;
-  /** How long an empty member listens for former peers. */
+  /** How long a member without data waits before it bootstraps, so that members of an existing cluster can dial it. */
   readonly listenMs: number;
   /** This member's durable bootstrap record. */
   record(): BootstrapRecord | null;
@@ -65,8 +69,8 @@ export interface JoinerParts extends Pace {
   /** Milliseconds since 1970. */
   wallMs(): number;
   /**
-   * Whether an earlier process stopped as a second cluster, and the window in which this one checks again is still
-   * open.
+   * Whether an earlier run of this member stopped on a cluster id mismatch, so recently that this run must check for
+   * the other cluster again.
    */
   wasStopped?(): boolean;
   /** Fences this member until it restarts. */
@@ -93,7 +97,9 @@ export class Joiner {
    */
   #askedToJoin = false;
   #heardAtMs = new Map<string, number>();
-  /** The former peers that have called this empty member, by address. Only a restart forgets them. */
+  /**
+   * The members of an existing cluster that dialed this member while it had no data, by address. Kept until a restart.
+   */
   readonly #callers = new Map<string, Call>();
   /** The id of a cluster whose dials are ignored, because a new `--initial-cluster-token` asks to start over. */
   #abandoned: string | null = null;
@@ -107,7 +113,7 @@ export class Joiner {
     this.#parts = parts;
   }
 
-  /** Only a running member has a `configuration`. */
+  /** The bootstrap fields of this member's status. `configuration` is undefined until the member runs. */
   status(configuration?: Configuration): Pick<Status, "bootstrap" | "waiting" | "mismatch"> {
     const { self, peers, existing, tokenHash, onlyBootstraps = false } = this.#parts;
     const mismatch =
@@ -130,8 +136,8 @@ export class Joiner {
   }
 
   /**
-   * Runs rounds until the member votes or gives up. Never rejects. Rounds must not overlap: `seenEmpty` promises that
-   * no older answer is still in use.
+   * Repeats `#round` until the member votes or gives up. Never rejects. Rounds must not overlap, because reporting
+   * `seenEmpty` tells the peers that this member no longer acts on any older status of theirs.
    */
   async run(): Promise<void> {
     await this.listen();
@@ -143,8 +149,8 @@ export class Joiner {
   }
 
   /**
-   * Waits so that former peers can dial this member, if it may bootstrap a cluster or was stopped by them before. All
-   * calls share one wait.
+   * Waits `listenMs`, so that members of an existing cluster can dial this one. Waits only if this member may bootstrap
+   * a cluster, or was stopped by a cluster id mismatch before. All calls share one wait.
    */
   async listen(): Promise<void> {
     const { existing, listenMs } = this.#parts;
@@ -173,7 +179,8 @@ export class Joiner {
     if (record === null && this.#callers.size < MAX_MEMBERS) this.#callers.set(call.from, call);
     const wasStopped = this.#parts.wasStopped?.() ?? false;
     if (record === null || (configuration === null && !wasStopped)) return;
-    // Before the replay, use the bootstrap configuration. It is current, because only a sole member is ever stopped.
+    // Until the WAL is replayed, use the bootstrap record's configuration. It is still current, because a cluster id
+    // mismatch only ever stops the sole member of a cluster.
     const reason = reasonToStop(call, record, configuration ?? record.configuration, this.#parts.wallMs(), wasStopped);
     if (reason !== null) this.#parts.stopServing(reason);
   }
@@ -186,7 +193,10 @@ export class Joiner {
     return this.#calls.length > 0;
   }
 
-  /** The listed members, and the former peers that have proved the key. */
+  /**
+   * The peers to ask for their status: those in `--peers`, and former peers that dialed this member with the cluster
+   * key.
+   */
   #known(): Peer[] {
     const { peers, hasKey } = this.#parts;
     const callers = hasKey ? this.#calls.map(({ name, from }) => ({ name, address: from })) : [];
@@ -226,7 +236,8 @@ export class Joiner {
   async #bootstrap(found: Survey): Promise<string | null> {
     const { self, peers } = this.#parts;
     const reasons = obstacles(peers, found);
-    // Check again, because a former peer can dial after this member has reported its own status to the survey.
+    // Never bootstrap after a member of an existing cluster has dialed. `obstacles` checks that too, but misses a dial
+    // that came after the statuses were collected.
     if (this.wasCalled) return [...reasons, this.#wayBack()].join(" ");
     if (reasons.length > 0)
       return ["It finds no cluster, and a new one needs all listed members.", ...reasons].join(" ");

@@ -16,7 +16,9 @@ export interface StartParts
   readonly identity: Pick<Identity, "id" | "name">;
   /** Null for a member without a list of peers. */
   readonly peers: readonly Peer[] | null;
-  /** Where a second cluster may run. Default: the other listed addresses. */
+  /**
+   * The addresses that a restored member checks for a second restored cluster. Default: the other addresses in `peers`.
+   */
   readonly ignoredPeers?: readonly string[] | undefined;
   readonly note: RestoreNote | null;
   /** Null until the WAL is replayed. */
@@ -27,7 +29,7 @@ export interface StartParts
   wasStopped(): boolean;
   /** Replays the WAL and creates the member, if the directory has a bootstrap record. */
   beginIfBootstrapped(): Promise<void>;
-  /** Records a fence that comes before the member exists. */
+  /** Reports that the member is fenced, if that happens before the `Member` object is created. */
   reportFence(fence: Fence): void;
 }
 
@@ -38,7 +40,7 @@ export interface StartParts
  */
 export class MemberStart {
   readonly #parts: StartParts;
-  /** Null without a list of peers. */
+  /** Bootstraps or joins a cluster with the members in `--peers`. Null without such a list. */
   readonly #joiner: Joiner | null;
   /** Null unless this member holds the restored, imported or recovered state of a new cluster. */
   readonly #restoreCoordinator: RestoreCoordinator | null;
@@ -91,7 +93,10 @@ export class MemberStart {
     await this.#joiner?.listen();
   }
 
-  /** Resolves once former peers have had time to call, and a restored member has asked its peers. */
+  /**
+   * Looks for an existing cluster before the member starts: waits for former peers to dial, and after a restore also
+   * asks the peers for their status.
+   */
   async lookForCluster(): Promise<void> {
     await this.listen();
     await this.#restoreCoordinator?.askOnce();

@@ -40,7 +40,10 @@ export function ownEntry(peers: readonly Peer[], name: string): Peer {
   return own;
 }
 
-/** Where a listed member listens. A host name may not resolve yet, or only to loopback, so it means all addresses. */
+/**
+ * The default listen address for a member's entry in `--peers`. For a host name it is all interfaces, because the name
+ * may not resolve yet, or only to loopback.
+ */
 export function defaultListen({ address }: Peer): string {
   const { host, port } = parseListen(address);
   if (isIP(host) !== 0) return address;

@@ -40,7 +40,10 @@ export async function survey(peers: readonly Peer[], ask: (address: string) => P
   };
 }
 
-/** The bootstrap record of a peer, if it has this id. A name is not enough (rule 13, lost disk, new member). */
+/**
+ * Rebuilds the bootstrap record from a peer that lists `self` as an initial member; null if no peer does. The id must
+ * match, and not just the name (rule 13, lost disk, new member).
+ */
 export function recordNaming(self: MemberId, answers: readonly Answer[]): BootstrapRecord | null {
   for (const { cluster, origin, bootstrap } of answers.map(({ report }) => report)) {
     const initialMembers = bootstrap?.initialMembers ?? [];

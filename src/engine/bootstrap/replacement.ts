@@ -16,7 +16,7 @@ export interface Situation {
   readonly self: MemberInfo;
   readonly bootstrapped: boolean;
   readonly hasKey: boolean;
-  /** The leader's list. */
+  /** The members of the cluster, as the leader lists them. */
   readonly members: readonly MemberEntry[];
   /** For each id, the time since a leader last heard from it. */
   readonly silentMs: (id: string) => number;
@@ -64,8 +64,8 @@ function wait(reason: string): Step {
 }
 
 /**
- * When a leader last heard from each member. A new leader has heard from nobody, so the earlier time is kept, or else
- * the silence starts now.
+ * Updates, for each member, the time at which a leader last heard from it. If the leader has not heard from a member
+ * yet, as after an election, the time from `before` is kept, or else `nowMs` is used.
  */
 export function lastHeard(
   before: ReadonlyMap<string, number>,

@@ -28,7 +28,9 @@ export interface RestoreCoordinatorParts extends Pace {
   forget(): Promise<void>;
   /** False once the member was removed, is fenced or stops. */
   isActive(): boolean;
-  /** Whether the previous boot stopped as a second cluster. This boot then checks the peers again before it serves. */
+  /**
+   * Whether the previous boot stopped on a cluster id mismatch. This boot then checks the peers again before it serves.
+   */
   readonly wasStopped?: boolean;
   /** Fences this member until it restarts. */
   stopServing(reason: string): void;
@@ -159,7 +161,7 @@ export class RestoreCoordinator {
     return null;
   }
 
-  /** The unrestored peers that run in another cluster, under any name. */
+  /** The statuses of those `#unrestoredPeers` that run unfenced in another cluster, whatever their member names. */
   async #findUnlisted(): Promise<Report[]> {
     const { record } = this.#parts;
     const reports = await Promise.all(this.#unrestoredPeers.map((address) => this.#askUnrestoredPeer(address)));

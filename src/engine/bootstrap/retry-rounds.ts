@@ -19,7 +19,7 @@ export class Rounds {
     return this.#waiting === null ? {} : { waiting: this.#waiting };
   }
 
-  /** A round that fails is repeated. */
+  /** Repeats `round` with backoff while `goesOn` returns true. An error from `round` becomes the reason for waiting. */
   async run(pace: Pace, goesOn: () => boolean, round: () => Promise<string | null>): Promise<void> {
     assert(!this.#running, "rounds never overlap");
     this.#running = true;

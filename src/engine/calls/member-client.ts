@@ -17,7 +17,7 @@ import type {
 } from "../cluster/types.ts";
 import type { Origin } from "../storage/directory/origin.ts";
 
-/** How long a member waits for the status of a peer. That takes a few round trips and no sync. */
+/** The timeout for fetching a peer's status, which takes a few round trips and no disk sync. */
 export const QUESTION_MS = 5_000;
 
 export interface MemberClientOptions {

@@ -14,8 +14,8 @@ export function explainOldCopies(
 ): { readonly newest: string; readonly message: string } | null {
   const found = voters.flatMap((voter) => answers.find(({ id }) => id === voter.id) ?? []);
   const copies = found.filter(({ fence }) => fence?.kind === "copied");
-  // Fenced members are candidates too: the most recent copy may come from a member that was lagging, so an older copy
-  // can have more data.
+  // Pick the voter with the highest chosen slot, even if it is fenced as an old copy. The most recent copy may come
+  // from a member that was lagging, so an older copy can have more data.
   const [newest] = found.toSorted(
     (a, b) => chosenOf(b) - chosenOf(a) || Number(a.fence !== null) - Number(b.fence !== null),
   );
@@ -32,8 +32,8 @@ export function explainOldCopies(
 }
 
 /**
- * The highest chosen slot. Prefers the one saved with the fence, because a fenced member restarts without reading its
- * log.
+ * The highest slot that a member knows to be chosen. A member that is fenced (barred from voting) restarts without
+ * reading its WAL, so it reports the slot that it saved when it was fenced, in `fence.chosen`.
  */
 function chosenOf({ fence, chosen }: Answer): number {
   return fence?.chosen ?? chosen;

@@ -83,11 +83,11 @@ export interface ArchiveStatus {
   /** The archiver's last error, with its code. Null once it works again. */
   readonly error: string | null;
   /**
-   * The command that selects this cluster's outline. Null unless another outline in the archive keeps a restore from
-   * giving this cluster's state.
+   * The command that makes restores use this cluster's timeline. Null unless the archive has a competing timeline,
+   * which keeps a restore from giving this cluster's state.
    */
   readonly choose: string | null;
-  /** A fault that leaves the newest state restorable, such as corruption of older points. */
+  /** A problem in the archive that leaves the newest state restorable, such as a corrupt older backup. */
   readonly warning: string | null;
 }
 
@@ -212,7 +212,9 @@ export interface Status {
   readonly timings?: { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number };
   /** Set if the member has a list of peers. */
   readonly bootstrap?: BootstrapStatus;
-  /** Names the restore that this member waits for, or whose other members it is adding. */
+  /**
+   * Identifies an unfinished restore: this member waits to be added to the restored cluster, or is adding the others.
+   */
   readonly restoring?: string;
   /** Why a member with a list of peers is not a voter yet, or why its restore is not complete. */
   readonly waiting?: string;

@@ -77,24 +77,27 @@ export class Components {
     this.latency = new LatencyMeter(context);
     this.logServer = new LogServer(context, (error) => {
       this.repair.found(error);
-      // The next read of the WAL may fail as well, so take a snapshot that the peer can fetch instead.
+      // Reading the WAL for a lagging peer failed, and may fail again. Take a snapshot that the peer can fetch instead.
       if (context.status.fence === null && !this.repair.busy) this.snapshots.taker.request();
     });
     status.onChange((entered, restartMayHelp) => this.#followStatus(entered, restartMayHelp));
   }
 
-  /** Carries out what the table in `status.ts` says: tells the core, and ends the requests that cannot be served. */
+  /**
+   * Reacts to a change of the member's status (see `CONDITIONS` in status.ts): tells the Paxos core whether it may vote
+   * and lead, and fails the requests that can no longer be served.
+   */
   #followStatus(entered: Condition | null, restartMayHelp: boolean): void {
     const { status, core, listeners, parts } = this.#context;
     const { refusal, fence } = status;
-    // The core's input `diverged` says whether a voter may lead. The core of a member that stops gets no more inputs.
+    // Tell the Paxos core whether it may vote (`fenced`) and lead (`diverged`), unless the member is stopping.
     if (!status.has("stopping"))
       core.step(status.votes ? { type: "diverged", diverged: !status.mayLead } : { type: "fenced" });
     if (!status.mayLead) this.#context.schedule();
     if (entered === null || refusal === null) return;
     this.reads.stop(refusal);
     for (const listener of listeners) listener.readsEnded?.(refusal);
-    // A member that still votes also learns what becomes of the writes that it has accepted.
+    // Fail the pending writes only if the member stops voting. While it votes, it still learns their outcomes.
     if (!status.votes) this.writes.stop();
     if (entered === "fenced" && fence !== null) parts.observer.fenced(fence, restartMayHelp);
   }

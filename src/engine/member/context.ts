@@ -78,7 +78,7 @@ export class Context {
     this.#turn = turn;
   }
 
-  /** Passes an input to the core. The next turn carries out its effects. */
+  /** Passes an input to the Paxos core, and schedules `Member.#turn` to carry out the resulting effects. */
   step(input: Input): void {
     this.core.step(input);
     this.schedule();
@@ -106,7 +106,9 @@ export class Context {
     return this.#scheduled;
   }
 
-  /** Advances the awake time, and returns the tick that tells the core. */
+  /**
+   * Builds a `tick` input for the Paxos core. Its time comes from `AwakeTime`, so it excludes pauses of the process.
+   */
   tickAt(nowMs: number): Input {
     return { type: "tick", nowMs: this.awake.advance(nowMs), random: this.clock.random() };
   }

@@ -3,7 +3,7 @@ import type { Member } from "./member.ts";
 
 // A graceful shutdown is `handOver`, `drain` and `Member.stop`, in this order. The links stay up until the end.
 
-/** How often a member that stops looks for open requests. It is only the resolution of that wait. */
+/** How often a stopping member checks whether its open requests have finished. */
 const DRAIN_POLL_MS = 5;
 /** The lowest write rate that a shutdown allows for, when it takes the final snapshot of an application's state. */
 const SLOWEST_SNAPSHOT_BYTES_PER_MS = 2_000;
@@ -20,7 +20,8 @@ export async function handOver(member: Member): Promise<void> {
       if (member.leads && !member.core.isTransferring) resolve();
       if (member.leads || member.core.leader === null || hasSuccessor) return;
       hasSuccessor = true;
-      // The new leader answers a read once its barrier is chosen. It may need this member's vote for that.
+      // Wait until the new leader answers a read, which shows that its barrier (its first entry) is chosen. It may need
+      // this member's vote for that.
       member.read(() => resolve());
     },
   });

@@ -2,7 +2,10 @@ import type { Context } from "./context.ts";
 
 type Needs = Pick<Context, "clock" | "core" | "stepNow" | "tickAt" | "state">;
 
-/** How long a thrifty leader holds entries and writes back. A follower that hangs delays one write by this much. */
+/**
+ * How long a thrifty leader, which first sends entries to only enough voters for a quorum, holds back the other copies
+ * and new writes. A follower that hangs delays one write by this much.
+ */
 const RELEASE_MS = 5;
 /**
  * How long the leader waits for the next accept to announce a chosen entry. Node may fire a timer up to 1 ms early, so

@@ -25,7 +25,7 @@ export interface MemberObserver<R extends Result = Result> {
   /** Commands that this member proposed were applied with these results. */
   applied?(results: readonly R[]): void;
   turnEnded(seconds: number): void;
-  /** Other work of the thread, or a pause, has held a tick up for this long. */
+  /** A tick ran this much too late, because the event loop was busy or the process was paused. */
   tickDelayed?(seconds: number): void;
   /** Entries of this total size were read from the disk for a peer. */
   logRead?(bytes: number): void;
@@ -55,7 +55,7 @@ export interface MemberObserver<R extends Result = Result> {
 
 /** Follows the state of a member, on leaders and followers alike. No method may throw. */
 export interface StateListener<R extends Result = Result> {
-  /** This command is applied next. A command that takes several turns is announced in each. */
+  /** Called before a command is applied, and again in each turn of the event loop if applying it takes several. */
   applying?(command: Uint8Array): void;
   /** The state now includes another entry of the log, whose commands had these results. */
   applied?(results: readonly R[]): void;

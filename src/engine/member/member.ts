@@ -194,8 +194,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (proposalId !== null && this.status.isDiverged) writes.failed(proposalId, "unknown");
     else if (proposalId !== null) {
       this.#context.parts.observer.applied?.(results);
-      // Check `isPacing` before answering. The answers free room, after which the waiting writes no longer count as
-      // paced.
+      // Schedule another turn if writes wait for these ones to end. Check before answering, because the answers free
+      // room, after which `isPacing` is false although the writes are still queued.
       if (admission.isPacing) this.#context.schedule();
       writes.applied(proposalId, results);
     }
@@ -254,7 +254,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
       core.faultIn(from, paxos),
     );
     if (fault !== null) {
-      // The core assumes that its input is valid, so this message must not reach it.
+      // Discard the invalid message and close the link, because the Paxos core assumes that its input is valid.
       parts.observer.brokeRules(from, fault);
       parts.links.drop?.(from, fault);
     } else if (this.#components.health.mayTake(message)) this.#components.handle(from, message);
@@ -279,8 +279,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#context.core.step({ type: "durable", record });
     this.#components.health.diskResponded();
     for (const message of this.#held.release(record)) this.#context.peers.transmit(message);
-    // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
-    // would batch nothing.
+    // Send the released messages at once, because a whole batch of writes waits for this acknowledgement. There is only
+    // one per sync, so waiting would batch nothing.
     this.#context.parts.links.flush();
     this.#context.schedule();
   }
@@ -312,7 +312,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
    * requests. If its process ends in between, the next process starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
-    // `loading` is still set here only if an earlier load failed, which fenced the member.
+    // Do nothing if the member is stopping, or if an earlier load failed, which left `loading` set and fenced the
+    // member.
     if (this.status.has("stopping") || this.status.has("loading")) return;
     if (this.#components.snapshots.needs(handle.slot)) {
       assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
@@ -346,7 +347,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     for (const listener of this.#context.listeners) listener.replaced?.();
   }
 
-  /** For a clock that calls timers rarely: says that the process was awake at this time. See `Ticker.pass`. */
+  /**
+   * Advances the member's clocks without running a tick, so that a clock that fires timers rarely is not mistaken for a
+   * pause of the process. See `Ticker.pass`.
+   */
   passTick(nowMs: number): void {
     this.#ticker.pass(nowMs);
   }
@@ -366,7 +370,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     await this.#components.repair.stop();
   }
 
-  // Values for the process and the simulator. `Context` and the components explain each value.
+  // Read-only accessors for the server and the simulator. `Context` and the components document each value.
 
   get state(): S {
     return this.#context.state as S;
@@ -420,7 +424,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return healthOf(this.problem);
   }
 
-  /** Whether `member` works, as far as this member knows. A peer that has not reported counts as working. */
+  /** Whether `member` is live, as far as this member knows. A peer that has not reported counts as live. */
   isLive(member: MemberId): boolean {
     return member === this.self ? this.health().live : this.#components.health.isPeerLive(member);
   }

@@ -9,8 +9,8 @@ const PROCESS_BYTES = 128 * MIB;
 const MIN_REST_BYTES = 32 * MIB;
 
 /**
- * Shares of the remaining memory. An eighth is left for the newest entries of the log, and for garbage. The share of
- * writes adds nothing, because the clients' share already counts the requests of waiting writes.
+ * How the memory beyond `PROCESS_BYTES` is divided. An eighth is left for the newest log entries, and for garbage.
+ * `WRITES_SHARE` does not count toward the sum, because `CLIENTS_SHARE` already covers waiting writes.
  */
 const STATE_SHARE = 10 / 16;
 const AHEAD_SHARE = 1 / 12;
@@ -23,8 +23,8 @@ const CLIENTS_SHARE = 1 / 6;
  */
 const RESERVE_SHARE = 3 / 10;
 /**
- * Only memory above this size contributes to the reserve. The smallest member needs its whole quota, because the
- * per-client limits are sized for it.
+ * `RESERVE_SHARE` applies only to process memory above this size. The smallest member needs its whole quota, because
+ * the per-client limits are sized for it.
  */
 const RESERVE_FROM_BYTES = 192 * MIB;
 const MAX_RESERVE_BYTES = 96 * MIB;
@@ -33,11 +33,11 @@ const MAX_RESERVE_BYTES = 96 * MIB;
 const MAX_STATE_BYTES = 12 * 1024 * MIB;
 const MAX_AHEAD_BYTES = 512 * MIB;
 const MAX_WRITES_BYTES = 64 * MIB;
-/** Room for a few of the largest requests. */
+/** The smallest budget for pending writes: room for a few of the largest requests. */
 const MIN_WRITES_BYTES = 8 * MIB;
-/** A response must stay below gRPC's limit of 2 GiB. */
+/** The largest memory budget for clients. It keeps a response below gRPC's limit of 2 GiB. */
 const MAX_CLIENTS_BYTES = 2_048 * MIB;
-/** The largest response fits in half of this. */
+/** The smallest memory budget for clients. The largest response fits in half of it. */
 const MIN_CLIENTS_BYTES = 16 * MIB;
 
 /** How a member divides the memory that its process may use. All in bytes. */
@@ -84,7 +84,7 @@ export interface HeapPlan {
    * would otherwise collect twice a second under load.
    */
   readonly firstOldBytes: number;
-  /** The limit of the old generation. It is never the reason for a smaller quota. */
+  /** The size limit of V8's old generation, chosen large enough that it never lowers the state's quota. */
   readonly oldBytes: number;
 }
 

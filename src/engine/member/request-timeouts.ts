@@ -29,11 +29,16 @@ export const WAITS = {
   election: { leastMs: 0, commits: 4, pace: "commitMs" },
   /** A membership change: its entry, the promises of the new voters, a no-op, and a `chosen` record on each disk. */
   change: { leastMs: 10_000, commits: 12, pace: "slowestVoteMs" },
-  /** Until a member asks the same leader for a change again. A leader drops its answer if the link's queue is full. */
+  /**
+   * How long a member waits before it resends a membership request to the same leader, which drops its answer if the
+   * link's queue is full.
+   */
   askAgain: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
-  /** A transfer that a client asked for. It may first have to reach the leader. */
+  /** A leadership transfer that a client asked for. The request may first have to reach the leader. */
   transfer: { leastMs: 2_000, commits: 8, pace: "slowestVoteMs" },
-  /** A transfer that the leader begins itself. It is longer than the core's own timeout, which ends it first. */
+  /**
+   * A leadership transfer that the leader begins itself. The Paxos core's own timeout is shorter, and ends it first.
+   */
   handOver: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
   /** A stopping member's open requests: the barrier of the next leader, and their own commit. */
   drain: { leastMs: 500, commits: 3, pace: "commitMs" },

@@ -5,7 +5,10 @@ import type { Health } from "../cluster/types.ts";
 import { type Fence, fenceError, isDisposable } from "../storage/directory/fence-file.ts";
 
 interface Consequences {
-  /** Whether the core may vote and lead. It has its own rules besides: a leader with a stalled disk steps down. */
+  /**
+   * Whether the Paxos core may vote, and whether it may lead. The core adds its own rules: for example, a leader with a
+   * stalled disk steps down.
+   */
   readonly votes: boolean;
   readonly mayLead: boolean;
   /** The member serves clients only if this is null. Otherwise it is the error for their reads, writes and watches. */
@@ -153,7 +156,10 @@ export class MemberStatus {
   }
 }
 
-/** Why a member is not ready. Those that `CONDITIONS` lacks concern the cluster, or a process without a member. */
+/**
+ * The message for each reason why a member is not ready. Reasons that are not in `CONDITIONS` concern the whole
+ * cluster, or a process whose member has not started.
+ */
 const REASONS = {
   stopping: "it is shutting down",
   fenced: "it has fenced itself",

@@ -8,11 +8,14 @@ const SWEEP_MS = 50;
 /** How often a member sends its peers its log report, disk status and health. */
 const REPORT_MS = 1_000;
 /**
- * This long after a member voted, its peers have that fact on disk. One tick passes until the report, and some more
- * until the save. The last one allows for late ticks and for the syncs.
+ * Within this time after a member votes, its peers have saved how far its WAL reaches, and so can detect a rollback of
+ * its disk. That takes one tick to report, `TICKS_PER_SAVE` to save, and one for late ticks and syncs.
  */
 export const PROGRESS_SAVED_MS = (1 + TICKS_PER_SAVE.value + 1) * REPORT_MS;
-/** Even in an idle cluster, the peers' disks prove that a copy of a directory is out of date once it is this old. */
+/**
+ * Like `PROGRESS_SAVED_MS`, for an idle cluster: peers can detect a restored copy of a data directory once the copy is
+ * this old.
+ */
 export const IDLE_PROGRESS_SAVED_MS = PROBE_MS + (1 + TICKS_PER_IDLE_SAVE + 1) * REPORT_MS;
 
 /** Runs the periodic work of a member's components. */
@@ -37,7 +40,7 @@ export class Sweeper {
     return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);
   }
 
-  /** Stands in for a tick that was skipped before `dueMs`. */
+  /** Advances the sweep schedule for a tick that `Ticker` skipped because no work was due. */
   passTick(nowMs: number): void {
     if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweptAtMs = nowMs;
   }

@@ -3,7 +3,10 @@ import type { Context } from "./context.ts";
 import type { Sweeper } from "./sweeper.ts";
 import { MAX_STEP_MS } from "./time/log-clock.ts";
 
-/** Node.js may fire a timer this much too early. The tick would then find nothing to do. */
+/**
+ * A margin added to the tick timer. Node.js may fire a timer this much too early, and the tick would then find nothing
+ * to do.
+ */
 const EARLY_MS = 1;
 /** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
@@ -20,7 +23,7 @@ const REST_SHARE = 0.3;
 export class Ticker {
   readonly #context: Context;
   readonly #sweeper: Sweeper;
-  /** The last tick that ran or was passed. */
+  /** The time of the last tick, whether it ran or was skipped. */
   #lastMs: number;
   #dueMs = 0;
   #cancel: Cancel | null = null;
@@ -85,7 +88,7 @@ export class Ticker {
     const { clock, parts, logClock } = this.#context;
     const nowMs = (this.#lastMs = clock.nowMs());
     parts.observer.tickDelayed?.(Math.max(0, nowMs - this.#dueMs) / 1_000);
-    // The turn that follows this tick plans the next one.
+    // No tick is due until `plan` schedules the next one, after the turn that follows this tick.
     this.#dueMs = Infinity;
     logClock.tick(nowMs);
     // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the

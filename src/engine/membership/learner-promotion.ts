@@ -5,7 +5,7 @@ import type { MemberEntry, ConfiguredMember } from "../cluster/types.ts";
 // A new member joins as a learner, and is promoted to voter once it has caught up. This file decides when to ask for
 // that. The leader checks the request again in paxos/reconfiguration.ts, with `Followers.isCaughtUp`.
 
-/** The process that runs under this name now, and is to become a voter. */
+/** A running member that is joining the cluster, and is to become a voter. */
 export interface NewMember extends ConfiguredMember {
   /** Whether it has its bootstrap record. */
   readonly bootstrapped: boolean;

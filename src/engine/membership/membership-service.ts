@@ -30,7 +30,7 @@ export interface MembershipDeps {
   readonly machine: string;
   /** The state version that every new member must understand. */
   readonly stateVersion: () => number;
-  /** Proves the cluster's keys to a new member, if the cluster has any. */
+  /** Makes the HTTP calls to a new member. It authenticates with the cluster key, if there is one. */
   readonly fetch: Fetch;
   pause(ms: number): Promise<void>;
 }
@@ -80,7 +80,7 @@ export class MembershipService implements Membership {
     return { ...this.#describe(view), added: memberId };
   }
 
-  /** Like `add`, but the member need not run: it is neither asked nor bootstrapped. */
+  /** Adds a learner to the configuration. Unlike `add`, it never contacts the new member, which need not be running. */
   async place(member: MemberInfo): Promise<void> {
     await this.#change({ type: "addLearner", member }, {});
   }

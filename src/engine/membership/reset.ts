@@ -7,7 +7,7 @@ import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { type Fence, keptForkError } from "../storage/directory/fence-file.ts";
 import { includesQuorum } from "../bootstrap/preconditions.ts";
 
-/** Longer than the member's own timeout for asking its leader. */
+/** The timeout for asking a peer for the member list. It exceeds the peer's own timeout for asking its leader. */
 const MEMBERS_TIMEOUT_MS = 3_000;
 
 type MemberList = Pick<Members, "configuration" | "pending"> & {
@@ -49,8 +49,8 @@ export async function checkReset(named: MemberId, deps: ResetDeps): Promise<void
     throw keptForkError();
   }
   if (fence !== null && fence.kind !== "disk") return force ? undefined : requireOtherCopies(deps);
-  // Without a bootstrap record, the member has never promised or accepted anything. It may have been removed before it
-  // got its record, and would then wait for one forever.
+  // A member without a bootstrap record may be reset, because it has never promised or accepted anything. If it was
+  // removed before it got the record, it would otherwise wait forever.
   if (!bootstrapped && fence === null) return;
   if (left === null) throw new SynodError("SYNOD_ERR_MEMBER_NEEDED");
   const answers = await Promise.all(left.configuration.voters.map((voter) => askMembers(voter)));
@@ -65,7 +65,7 @@ export async function checkReset(named: MemberId, deps: ResetDeps): Promise<void
 async function requireOtherCopies({ self, knownMembers, askMembers }: ResetDeps): Promise<void> {
   const known = await knownMembers();
   const answers = await Promise.all(known.filter(({ id }) => id !== self).map((peer) => askMembers(peer)));
-  // Another cluster may run at a peer's address by now. No two clusters share a member id.
+  // Trust only lists that contain a known member id, because another cluster may run at a peer's address by now.
   const isOwn = ({ members }: MemberList) => members.some(({ id }) => known.some((member) => member.id === id));
   if (answers.some((answer) => answer !== null && isOwn(answer) && servesWithout(answer, self))) return;
   throw new SynodError(
@@ -89,7 +89,10 @@ export async function fetchMembers(fetch: Fetch, address: string | null): Promis
   return typeof answer?.configuration === "number" && Array.isArray(answer.members) ? (answer as Members) : null;
 }
 
-/** `pending` is null if the responding member found no leader to ask. */
+/**
+ * Whether a peer's member list shows that the removal of `self` is complete. A list that does not come from a leader
+ * (`pending` is null) proves nothing.
+ */
 function confirmsRemoval({ configuration, pending, members }: MemberList, self: MemberId, leftAt: Slot): boolean {
   return pending === false && configuration >= leftAt && members.every(({ id }) => id !== self);
 }

@@ -17,7 +17,7 @@ export type EngineCommand =
    * bytes that sort like the ballots.
    */
   | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot: Uint8Array }
-  /** Does nothing if the state has this version or a later one. */
+  /** Raises the state version. Does nothing if the state has this version or a later one. */
   | { readonly type: "upgradeStateVersion"; readonly version: number }
   /** Raises or clears a fork alarm. The alarm blocks no requests, because the side that raised it has a quorum. */
   | { readonly type: "setForkAlarm"; readonly fork: Fork; readonly raised: boolean }

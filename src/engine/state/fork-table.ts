@@ -18,7 +18,7 @@ export class ForkTable implements StateTable {
     return this.raised.length;
   }
 
-  /** Returns null if the table is full. */
+  /** Raises or clears a member's fork alarm. Returns null if the table is full. */
   set(fork: Fork, raised: boolean): EngineResult | null {
     const others = this.raised.filter(({ id }) => id !== fork.id);
     const wasRaised = others.length < this.size;

@@ -178,7 +178,10 @@ export abstract class ReplicatedState<R extends Result = Result> {
     this.#checksum = mixInteger(this.#checksum, value);
   }
 
-  /** Applies one of the engine's commands. A machine calls it only for one that follows a sender's prefix. */
+  /**
+   * Applies one of the engine's commands, such as `openSession`. A state machine calls this only if the command came
+   * behind a prefix that names its sender.
+   */
   protected executeEngineCommand(bytes: Uint8Array, sender: Sender): Execution<R> {
     const command = decodeEngineCommand(bytes);
     switch (command.type) {
@@ -330,7 +333,10 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return mix(mix(withHead, this.#body.low), this.#body.high);
   }
 
-  /** The checksum also covers the number of sessions, because results do not show what expired. */
+  /**
+   * Ends a command: expires idle sessions and updates the checksum. The checksum includes the number of sessions,
+   * because no result shows which ones expired.
+   */
   #finish(result: R | EngineResult): R | EngineResult {
     this.#sessions.expire(this.#logTimeMs);
     this.commandEnded();
@@ -340,8 +346,9 @@ export abstract class ReplicatedState<R extends Result = Result> {
   }
 
   /**
-   * After a membership change, a deposed leader's entry can follow its successor's entries in the log. Its time comes
-   * from a different clock, which may be ahead. So it must not end what the successor has granted (rule 25, leases).
+   * Advances log time, unless a leader with a higher ballot has already set it. After a membership change, a deposed
+   * leader's entry can follow its successor's in the log. Its clock may be ahead, and must not expire the leases that
+   * the successor has granted (rule 25, leases).
    */
   #advanceTime(timeMs: number, ballot: Uint8Array): Execution<R> {
     const order = this.compareTimeBallot(ballot);

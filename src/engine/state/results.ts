@@ -22,7 +22,10 @@ const CODES = {
   timestamped: 245,
 };
 
-/** This runs for every command, and comparisons are faster than a lookup. */
+/**
+ * Whether the result is that of an engine command. It runs for every command, so it uses comparisons, which are faster
+ * than a lookup.
+ */
 function isEngineResult(result: Result): result is EngineResult {
   const { type } = result;
   const ofSession = type === "sessionOpened" || type === "sessionClosed";

@@ -7,7 +7,9 @@ export interface Sender {
   readonly name: string;
   /** Whether the principal may use only the sessions and leases that it owns. */
   readonly confined: boolean;
-  /** The memory that its kept results may take in one table, if it has a limit of its own. */
+  /**
+   * The memory that this sender may use in each table of retry results or leases, if it has a limit of its own.
+   */
   readonly maxKeptBytes?: number | undefined;
 }
 

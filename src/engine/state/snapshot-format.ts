@@ -67,7 +67,7 @@ export function readEnd(reader: ByteReader, tables: readonly StateTable[]): void
   if (complete.includes(false)) throw new DecodeError("records are missing from the snapshot");
 }
 
-/** Gets one record at a time, and must not keep a view of it. */
+/** A callback that receives each record of a snapshot. It must copy any bytes that it keeps. */
 type Take = (record: Uint8Array, isHeader: boolean) => void;
 
 /** Splits the bytes of a snapshot, which may come in pieces of any size, into its records. */

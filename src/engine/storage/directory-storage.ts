@@ -114,7 +114,7 @@ export class DirectoryStorage implements Storage {
         maxBytes,
       );
     } catch (error) {
-      // A new snapshot may have deleted the segment in the meantime.
+      // Ignore the error if a new snapshot covers the slot, because the segment may have been deleted during the read.
       if (isCovered()) return [];
       throw error;
     }
@@ -124,7 +124,8 @@ export class DirectoryStorage implements Storage {
     const { wal, segments, snapshots } = this.#parts;
     segments.keptAbove = above ?? Infinity;
     if (this.#closed !== null || snapshots.newest === null) return;
-    // Ignore a failure: the next snapshot truncates again, and reports the error.
+    // Delete the WAL segments that are no longer needed. Ignore a failure: the next snapshot tries again, and reports
+    // it.
     void segments.truncate(snapshots.newest.slot, wal.syncedSegment).catch(() => {});
   }
 

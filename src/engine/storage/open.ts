@@ -87,14 +87,18 @@ export async function openStorage(open: OpenStorage): Promise<Storage> {
   }
 }
 
-/** A member with corrupt data never votes again, even if the next start reads valid data (rule 14, corrupt disk). */
+/**
+ * Opens the directory unless it has a fence file, and writes one if the data is corrupt. So a member with corrupt data
+ * never votes again, even if the next start reads valid data (rule 14, corrupt disk).
+ */
 async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>): Promise<Storage> {
   const { fileSystem, directory } = open;
   try {
     await requireKnownFormat(fileSystem, directory, open.machine);
     await finishSwap(fileSystem, directory);
   } catch (error) {
-    // New corruption must not hide an earlier fence, because a `forked` fence protects the directory from deletion.
+    // If the directory is already fenced, report that instead of the new corruption, because a `forked` fence protects
+    // the directory from deletion.
     if (fenceOf(error) === null || (await readFence(fileSystem, directory)) === null) throw error;
   }
   const earlier = await readFence(fileSystem, directory);
@@ -103,7 +107,8 @@ async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>):
     return await openLocked(open, unlock);
   } catch (error) {
     const fence = fenceOf(error);
-    // If the fence cannot be written, the next start finds the corruption again.
+    // Write the fence file, which bars the member from voting. If that fails, the next start finds the corruption
+    // again.
     if (fence !== null) await saveFence(fileSystem, directory, fence).catch(() => {});
     throw error;
   }
@@ -177,7 +182,7 @@ async function openWal(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
     snapshotSlot: () => snapshots.newest?.slot ?? (0 as Slot),
   });
   try {
-    // Delete these first: on a full disk the new segment may need their space.
+    // Delete the unused segments before opening a new one, which may need their space on a full disk.
     for (const segment of recovered.unopened) await fileSystem.remove(join(directory, segmentName(segment)));
     await wal.begin(recovered.carried);
     for (const segment of recovered.superseded) await fileSystem.remove(join(directory, segmentName(segment)));

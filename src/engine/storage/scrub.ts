@@ -64,7 +64,8 @@ async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry)
     while (offset < start + length) {
       const read = readBatch(bytes, { memberId: scrub.memberId, segment, offset }, offset - start);
       if (read.kind === "batch") offset = start + read.end;
-      // The batch may continue after these bytes. The next step begins with it, and reads more if necessary.
+      // The batch may only look invalid because this read ended inside it. The next read starts at the batch, and is
+      // longer if necessary.
       else if (start + length < end) break;
       else throw corrupt(path, offset, read.kind === "bad" ? read.why : "a synced batch is gone");
     }
@@ -90,7 +91,7 @@ async function* zeros(scrub: Scrub, range: BlankRange): Steps {
   const path = join(join(scrub.directory, WAL_DIRECTORY), range.name);
   for (let at = range.from; at < range.to; at += STEP_BYTES.value) {
     const bytes = await readPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
-    // The WAL may have grown during the read.
+    // Check only from the current `range.from` on, because the WAL may have grown into this space during the read.
     if (!isZero(bytes, Math.max(0, range.from - at), bytes.length))
       throw corrupt(path, at, "there is data in space that was never written");
     yield bytes.length;
@@ -110,7 +111,7 @@ async function readDirect<T>({ fileSystem }: Scrub, path: string, read: (file: F
     file = await fileSystem.open(path, "reread");
     return await read(file);
   } catch (error) {
-    // The error of a failed read does not name its file.
+    // Add the path, because the error of a failed read does not name its file.
     if (error instanceof Error && !error.message.includes(path)) error.message = `${path}: ${error.message}`;
     throw error;
   } finally {

@@ -1,11 +1,17 @@
 import type { Timers } from "../../base/time/clock.ts";
 
-/** A ping follows this many bytes. It is also the smallest frame of bulk data: 26 ms at 20 Mbit/s. */
+/**
+ * A ping is sent after each this many bytes, so that its pong confirms their arrival. It is also the smallest frame of
+ * bulk data: 26 ms at 20 Mbit/s.
+ */
 const BYTES_PER_PING = 64 * 1024;
-/** Two pings, so that a full window always waits for a confirmation. */
+/** The smallest window. It spans two pings, so a full window always has a pong on its way that will reopen it. */
 const MIN_BYTES = 2 * BYTES_PER_PING;
 const MAX_BYTES = 32 * 1024 * 1024;
-/** The window holds what the link delivers in two idle round trips plus this time, but at most in `MAX_HORIZON_MS`. */
+/**
+ * The window is sized to what the link delivers in two idle round trips plus `SLACK_MS`, or in `MAX_HORIZON_MS` if that
+ * is shorter.
+ */
 const SLACK_MS = 50;
 const MAX_HORIZON_MS = 700;
 /**
@@ -16,7 +22,7 @@ const MAX_GROWTH = 4;
 /** How long the measurements of the window and of the idle round trip stay valid. */
 const WINDOW_LIFE_MS = 1_000;
 const IDLE_ROUND_TRIP_LIFE_MS = 5_000;
-/** A peer that reads but confirms nothing gets no more pings than this. They cover the largest window. */
+/** The most unanswered pings, in case a peer reads but never sends a pong. This many cover the largest window. */
 const MAX_PINGS = 2 * (MAX_BYTES / BYTES_PER_PING);
 
 interface Ping {
@@ -91,7 +97,8 @@ export class BulkWindow {
   #measure({ inFlightBytes, windowBytes, atMs }: Ping): void {
     const nowMs = this.#clock.nowMs();
     const roundTripMs = Math.max(nowMs - atMs, 1);
-    // If the round trip grows, the window shrinks until the link is nearly idle. That measures the new round trip.
+    // Replace an old measurement of the idle round trip when the link is nearly idle. If the round trip has grown, the
+    // window shrinks until that is the case.
     const renews =
       inFlightBytes <= MIN_BYTES + BYTES_PER_PING && nowMs - this.#idleMeasuredAtMs > IDLE_ROUND_TRIP_LIFE_MS;
     if (renews || roundTripMs < this.#idleRoundTripMs) {
@@ -100,9 +107,11 @@ export class BulkWindow {
     }
     const horizonMs = Math.min(2 * this.#idleRoundTripMs + SLACK_MS, MAX_HORIZON_MS);
     const growth = Math.min(MAX_GROWTH, horizonMs / roundTripMs);
-    // The last frame may exceed the window. That must not keep the window from shrinking.
+    // When shrinking, count at most the window's size as in flight. The last frame may exceed the window, and would
+    // otherwise keep it from shrinking.
     const bytes = Math.floor(growth * (growth < 1 ? Math.min(inFlightBytes, windowBytes) : inFlightBytes));
-    // A quick confirmation of a few bytes is no reason to shrink.
+    // Do not shrink a recently measured window if the pong came quickly: the estimate is low only because little was
+    // sent.
     if (bytes < this.#bytes && roundTripMs <= horizonMs && !this.#isOld(nowMs)) return;
     this.#bytes = Math.min(MAX_BYTES, Math.max(MIN_BYTES, bytes));
     this.#measuredAtMs = nowMs;

@@ -225,7 +225,8 @@ export class Connection {
     this.#ws.on("error", (error) => this.#ended(1006, error.message));
     this.#ws.on("close", (code, reason) => this.#ended(code, reason.toString() || this.#error || "closed by the peer"));
     this.#socket.on("error", (error) => (this.#error = error.message));
-    // Without this, a close would wait until the peer has read everything that we sent, even if it never reads.
+    // Destroy the connection as soon as the peer ends its side. Otherwise closing would wait until the peer has read
+    // all that we sent, which it may never do.
     this.#socket.on("end", () => this.#ws.terminate());
   }
 
@@ -260,7 +261,10 @@ export class Connection {
     if (step.proven) this.#becomeProven();
   }
 
-  /** A separate method, because the listener may close the connection between two messages of a frame. */
+  /**
+   * A method, so that TypeScript does not narrow `#phase`: a message handler may close the connection between two
+   * messages of a frame.
+   */
   #isClosed(): boolean {
     return this.#phase === "closed";
   }

@@ -125,7 +125,7 @@ export class Dialer {
     ws.once("error", (error: NodeJS.ErrnoException) => {
       if (attempt !== this.#attempt) return;
       if (error instanceof SynodError) this.#options.refusedTls?.(error.message);
-      // During a write, a peer without TLS causes EPROTO.
+      // EPROTO also means that the peer does not speak TLS. Node reports that code if the failure comes during a write.
       else if (lacksTls(error) || error.code === "EPROTO") this.#options.refusedTls?.();
       else this.failed(causeOf(error));
     });

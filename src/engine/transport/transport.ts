@@ -328,8 +328,9 @@ export class Transport {
   }
 
   /**
-   * Our dial succeeded, but another boot of the peer has connected in the meantime. That link stays. If its process is
-   * dead, the probe will close it, and the next dial succeeds.
+   * Makes a connection that we dialed the peer's link, unless another process with the peer's id has connected
+   * meanwhile. Then the existing link stays, and is probed: if its process is dead, it closes, and the next dial
+   * succeeds.
    */
   #acceptDialled(peer: Peer, connection: Connection, hello: Hello): void {
     if (!isOtherBoot(peer, hello)) return this.#linkUp(peer, connection, hello);

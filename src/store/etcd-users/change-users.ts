@@ -5,7 +5,7 @@ import type { TokenTable } from "./token-table.ts";
 import type { Permission, UserChange } from "./user-change.ts";
 import { type Role, ROOT, type User, type UserTable } from "./user-table.ts";
 
-/** Null means success. */
+/** Why a change to users or roles was denied; null if it succeeded. */
 type Outcome = Denial | null;
 
 /** Applies a change if the principal may make it. The checks run in etcd's order, so clients get the same errors. */
@@ -56,7 +56,7 @@ function save(table: UserTable, entry: User | Role): Outcome {
   return null;
 }
 
-/** As in etcd, disabling authentication increments the revision, but enabling it does not. */
+/** Enables authentication. As in etcd, that does not increment the auth revision, although disabling does. */
 function enable(table: UserTable): Outcome {
   const root = table.user(ROOT);
   if (root === undefined) return "noRootUser";
@@ -68,7 +68,7 @@ function enable(table: UserTable): Outcome {
 function requireRoot(table: UserTable, passwordHash: string): Outcome {
   const roles = [...new Set(table.user(ROOT)?.roles).add(ROOT)].sort();
   if (!table.put({ name: ROOT, passwordHash, passwordRevision: table.revision + 1, roles })) return "tableFull";
-  // The root role works without an entry, but `etcdctl user get --detail` looks for one.
+  // Create the root role if it is missing. Permission checks do not need it, but `etcdctl user get --detail` does.
   if (table.role(ROOT) === undefined) table.put({ name: ROOT, permissions: [] });
   table.commit();
   return enable(table);

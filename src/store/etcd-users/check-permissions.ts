@@ -100,7 +100,7 @@ function mayWrite({ read, write }: UserPermissions, range: KeyRange, alsoReads: 
   return write.covers(range) && (!alsoReads || read.covers(range));
 }
 
-/** The user must be able to write every key of the lease. That takes one lookup per span, not one per key. */
+/** Whether the user may write every key of the lease. That takes one lookup per permitted range, not one per key. */
 function mayUseLease({ write }: UserPermissions, lease: LeaseId, leased: LeasedKeys): boolean {
   let key = lease === NO_LEASE ? null : leased.firstFrom(lease, "");
   while (key !== null) {

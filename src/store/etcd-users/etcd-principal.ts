@@ -26,7 +26,9 @@ export const MAX_NAME_BYTES = LIMITS.userNameBytes.value;
  */
 export const ETCD_PRINCIPAL_CODE = 14;
 
-/** Small commands share buffers, because allocating one for each costs more than the copy. */
+/**
+ * Commands up to this size are encoded in a shared buffer, because allocating one for each costs more than the copy.
+ */
 const MAX_SHARED_BYTES = 512;
 const shared = new ByteWriter(8_192);
 

@@ -67,7 +67,8 @@ export class TokenTable implements StateTable {
     const allHaveFew = this.#shares.of(largest) <= FEW_TOKENS;
     for (const [age, { hash, user, expiresAtMs }] of this.#byAge.entries()) {
       if (user !== largest && !allHaveFew) continue;
-      // Both tokens got the same lifetime, so the difference is the age of the older one.
+      // Report the limit only if the evicted token is recent. Both tokens got the same lifetime, so the difference
+      // between their expiry times is its age.
       if (newest.expiresAtMs - expiresAtMs < ROUTINE_AGE_MS) limitReached("logInTokens");
       this.#byHash.delete(hash);
       this.#byAge.delete(age);

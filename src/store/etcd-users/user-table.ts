@@ -13,7 +13,7 @@ import { type Permission, readName, readPermission, writePermission } from "./us
 /** The role that may do everything, and the user who must have it while authentication is enabled. */
 export const ROOT = "root";
 
-/** Users and roles are immutable, so that snapshots can share them. */
+/** One of etcd's users. Users and roles are immutable, so that snapshots can share them. */
 export interface User {
   readonly name: string;
   /** Empty if the user has no password. */
@@ -175,7 +175,7 @@ export class UserTable implements StateTable {
     ("roles" in entry ? this.#users : this.#roles).delete(entry.name);
   }
 
-  /** Completes a change. */
+  /** Completes a change to users or roles: increments the auth revision, and clears the cached permissions. */
   commit(): void {
     this.#revision += 1;
     this.#clearCache();

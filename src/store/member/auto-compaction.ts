@@ -131,16 +131,18 @@ export class Compactor {
     const lastToFree = (excess: number): number =>
       history.revisionReaching(compactRevision, Math.min(readable, excess + STEP_SHARE * budget));
 
-    // History that only readers hold does not count: `HistoryHolds` frees it, so readers never shorten the retention.
+    // Compact even the newest history if memory use reaches `TIGHT_SHARE`. History that is kept only for slow readers
+    // does not count: `HistoryHolds` frees it, so readers never shorten the retention.
     const urgent = own.usedBytes - history.bytesBetween(heldRevision, compactRevision) - TIGHT_SHARE * quota;
     if (urgent >= 0) return Math.min(revision, lastToFree(urgent) + 1);
 
-    // Compacted history does not count here, because a snapshot keeps it only for a while.
+    // Find how much room `ROOMY_SHARE` leaves for readable history. History that is already compacted does not count,
+    // because a snapshot keeps it only for a while.
     const rest = own.usedBytes - bytes.history;
     const room = ROOMY_SHARE * budget - rest;
     const excess = readable - Math.max(room, MIN_HISTORY_SHARE * budget);
     if (excess < 0) return 0;
-    // Round down, because that revision may be a huge delete that somebody wants to undo.
+    // Stop before the last revision that would have to go, because it may be a huge delete that somebody wants to undo.
     const target = lastToFree(excess) - 1;
     return history.bytesBetween(compactRevision, target) > 0 ? target : 0;
   }

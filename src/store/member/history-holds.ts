@@ -16,7 +16,9 @@ export class HistoryHolds {
   readonly #member: Member<StoreState>;
   readonly #watches: WatchHub;
   readonly #responses = new Set<{ readonly revision: number }>();
-  /** The smallest size of the state since it began to hold history. */
+  /**
+   * The state's lowest memory use since compacted history began to be held for readers. `GRACE_SHARE` counts from here.
+   */
   #lowestBytes = Infinity;
 
   constructor(member: Member<StoreState>, watches: WatchHub) {
@@ -57,7 +59,7 @@ export class HistoryHolds {
     return needed;
   }
 
-  /** The oldest revision for which there is memory. */
+  /** The oldest revision whose history still fits in memory; 0 if none has to be freed now. */
   #affordable(): number {
     const { state, memory } = this.#member;
     const { freeing } = this.#member.applier;
@@ -68,8 +70,8 @@ export class HistoryHolds {
     const excess = usedBytes - Math.max(TIGHT_SHARE * quotaBytes, this.#lowestBytes + grace);
     if (excess <= 0 || freeing) return 0;
     const revision = state.history.revisionReaching(state.heldRevision, excess) + 1;
-    // Freeing history that the live scan has not read would end all watches, even idle ones. So it gets twice the
-    // grace.
+    // Keep the changes that up-to-date watches have not seen yet, until the state has grown by twice `grace`. Freeing
+    // them would end all watches, even idle ones.
     return excess < grace ? Math.min(revision, this.#watches.liveRevision) : revision;
   }
 }

@@ -80,7 +80,7 @@ export class FrozenStore implements FrozenTable {
           const [id, key] = [versions.id(at), versions.key(at)];
           yield block.flush(writer);
           assert(!this.#released, "a frozen store is written before its release");
-          // The version may have moved in the meantime, and the key too.
+          // Look up the version and the key again, because writes during the `yield` may have moved both.
           at = versions.address(id);
           cursor.continueAfter(key);
         }
@@ -101,7 +101,10 @@ export class FrozenStore implements FrozenTable {
     return { [Symbol.iterator]: () => this.#read([older, changes]) };
   }
 
-  /** Unlike addresses, ids stay valid while the store changes. */
+  /**
+   * Collects the ids of the frozen versions: those older than the compaction, and the changes since. Unlike addresses,
+   * ids stay valid while the store changes.
+   */
   *#collectIds(): Steps<{ older: Uint32Array; changes: Uint32Array }> {
     const versions = this.#versions;
     const changes = new Uint32Array(this.#end - this.#start);

@@ -3,7 +3,7 @@ import type { Versions } from "./versions.ts";
 
 /** Set on log entries that created or deleted their key, as opposed to updating an existing key. */
 const CHANGES_COUNT = 0x80000000;
-/** The log sums its bytes for groups of this many changes, so a sum over any part of it is quick. */
+/** The log of changes keeps a byte total for each group of this many changes, so that summing a long range is quick. */
 const GROUP_LENGTH = 1_024;
 
 /** The revisions that a frozen store needs: all that were readable when it was frozen. */
@@ -49,7 +49,9 @@ export class History {
     return this.#compactRevision;
   }
 
-  /** The oldest revision that is still whole. Only `holdFrom` keeps it below `compactRevision`. */
+  /**
+   * The oldest revision whose history is still fully in memory. It is below `compactRevision` only after `holdFrom`.
+   */
   get heldRevision(): number {
     return this.#heldRevision;
   }
@@ -212,7 +214,7 @@ export class History {
     if (this.#toReview === 0) return false;
     this.#toReview -= 1;
     const at = this.#versions.address(this.#kept.shift());
-    // The version may have been removed in the meantime, in which case its id is unused or has been reused.
+    // Skip a version that was removed since it was queued. Its id is then unused, or belongs to another version.
     if (!this.#versions.isKept(at)) return true;
     this.#versions.markKept(at, false);
     this.#discard(at);
@@ -222,7 +224,7 @@ export class History {
   /** Removes an obsolete version, unless a frozen store still needs it. */
   #discard(at: number): void {
     const versions = this.#versions;
-    // A deletion hides the versions before it, so it is removed after them.
+    // Keep a deletion (a tombstone) until the key's older versions are removed, because it hides them.
     if (versions.isDeletion(at) && versions.previous(at) !== 0) return;
     if (this.#isPinned(at)) {
       if (versions.isKept(at)) return;
@@ -247,8 +249,9 @@ export class History {
   }
 
   /**
-   * A frozen store needs the changes since its compaction revision, and the version that each key had before them.
-   * Deletions need no pin, because they are kept as long as the versions that they hide.
+   * Whether a frozen store needs the version at `at`. It needs the changes since its compaction revision, and the
+   * version that each key had before them. Deletions need no pin, because they are kept as long as the versions that
+   * they hide.
    */
   #needs({ revision, compactRevision }: Pin, at: number): boolean {
     const versions = this.#versions;

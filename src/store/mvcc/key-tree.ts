@@ -172,7 +172,8 @@ export class KeyTree {
   rank(key: Uint8Array): number {
     this.#search(key);
     let rank = 0;
-    // The path can be longer than the tree's height if the tree has shrunk.
+    // Count the keys to the left of the search path. Stop at `#height`, because `#path` has stale entries if the tree
+    // has shrunk.
     for (let level = 0; level < this.#height; level++) {
       const { children } = this.#path[level] as Branch;
       for (let slot = 0; slot < (this.#slots[level] as number); slot++)
@@ -389,7 +390,10 @@ export class KeyTree {
     return null;
   }
 
-  /** All keys between two bounds share the common prefix of those bounds. */
+  /**
+   * Recomputes a leaf's `skip` and `heads`. All its keys lie between `lower` and `upper`, so they share those bounds'
+   * common prefix.
+   */
   #setHeads(leaf: Leaf, lower: Uint8Array | null, upper: Uint8Array | null): void {
     leaf.skip = lower === null || upper === null ? 0 : commonLength(lower, upper);
     for (let at = 0; at < leaf.size; at++)
@@ -412,7 +416,9 @@ export interface LeafPosition {
   epoch: number;
 }
 
-/** Two nodes merge only if the result has room left: otherwise the next key would split it again. */
+/**
+ * Whether two nodes of these sizes should merge. The result must have room left, or the next key would split it again.
+ */
 function fitTogether(left: number, right: number, capacity: number): boolean {
   return left === 0 || right === 0 || (left + right) * 4 <= capacity * 3;
 }

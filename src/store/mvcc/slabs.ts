@@ -118,7 +118,8 @@ export class Slabs {
     const full = this.#current;
     const used = this.#used[full] as number;
     if (used < this.slabWords && used + length <= (this.words[full] as Uint32Array).length) return full;
-    // Large items of the same size fill their slab exactly.
+    // Start a new slab. For a large item, make it a multiple of the item's size, so that more items of that size fill
+    // it exactly.
     this.#current = this.#add(this.#isLarge(length) ? Math.ceil(this.slabWords / length) * length : this.slabWords);
     if (full !== 0) this.#checkUse(full);
     return this.#current;

@@ -457,7 +457,10 @@ export class Versions implements KeyNames {
     this.#setWord(at, this.#tail(at) + SKIP_POINTER, skipTarget);
   }
 
-  /** Hashes the log position, so that the choice is deterministic but unaffected by regular write patterns. */
+  /**
+   * Whether the version at this position becomes a target of skip pointers (see `SKIP_EVERY`). Hashing the position
+   * makes the choice deterministic, but unaffected by regular write patterns.
+   */
   #isSkipTarget(position: number): boolean {
     return Math.imul(position, 0x9e3779b1) >>> 0 < this.#skipBound;
   }
@@ -507,7 +510,7 @@ export class Versions implements KeyNames {
   }
 }
 
-/** A loop is faster than calling `set` for the short keys and values that are common. */
+/** Copies `from` into `to` at `start`. For the common short keys and values, a loop is faster than `set`. */
 function copy(from: Uint8Array, to: Uint8Array, start: number): void {
   if (from.length > 32) to.set(from, start);
   else for (let at = 0; at < from.length; at++) to[start + at] = from[at] as number;

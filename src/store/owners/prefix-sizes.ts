@@ -31,7 +31,7 @@ export class PrefixSizes {
 
   /** Whether these changes would take a prefix above its quota. Those that do not make it larger are always allowed. */
   *exceeds(quotas: readonly ByteQuota[], changes: readonly SizeChange[]): Steps<boolean> {
-    // A key that is deleted twice makes room only once.
+    // Count each key once, so that deleting a key twice does not subtract its size twice.
     const distinct = new Map(changes.map((change) => [byteStringOf(change.key), change]));
     for (const { prefix, maxBytes } of quotas) {
       const name = byteStringOf(prefix);

@@ -46,7 +46,7 @@ export function checkTotals(steps: number, conditions: number, limits = TRANSACT
     );
 }
 
-/** Most branches have a single write, which cannot conflict with another. */
+/** Whether a branch could write one key twice. Most have a single write, and so can skip the full check. */
 function canConflict(branch: readonly Operation[]): boolean {
   const writes = branch.filter(({ type }) => type !== "range");
   return writes.length > 1 || writes[0]?.type === "transaction";
@@ -99,7 +99,7 @@ function checkOperation(operation: Operation, used: number, limit: number): void
 /** Throws `SYNOD_ERR_KEY_LENGTH` if a bound is too long, or the start is empty. */
 export function checkRange(range: KeyRange): void {
   if (isOneKey(range)) return checkKey(range.start);
-  // The bound after a key is that key plus a zero byte, even if the key has the greatest length.
+  // Allow a bound to exceed the longest key by one zero byte, because that is how a range says "just after this key".
   for (const bound of [range.start, range.end]) checkKey(bound[MAX_KEY_BYTES] === 0 ? bound.subarray(0, -1) : bound);
 }
 
@@ -180,7 +180,7 @@ function countBefore(keys: readonly ByteString[], key: Uint8Array): bigint {
 
 const wideDecoder = new TextDecoder("utf-16le");
 
-/** The same as `byteStringOf`, which would take 25 ms for the longest keys of the largest transaction. */
+/** A faster `byteStringOf` for long keys. That function would take 25 ms for the keys of the largest transaction. */
 function sortable(key: Uint8Array): ByteString {
   return key.length < 64 ? byteStringOf(key) : wideDecoder.decode(new Uint16Array(key));
 }

@@ -42,7 +42,10 @@ function holdsIn({ leases }: Keyspace, compare: Compare, record: KeyRecord | nul
   return holdsFor(compare, record);
 }
 
-/** For a missing key, every numeric field is 0 and there is no value to compare. */
+/**
+ * Whether a compare holds for one key's record. For a missing key (null), numeric fields count as 0, and a compare of
+ * the value never holds.
+ */
 export function holdsFor(compare: Compare, record: KeyRecord | null): boolean {
   const { target, operand, relation } = compare;
   if (target === "value") return record !== null && relates(compareKeys(record.value, operand), relation);

@@ -43,7 +43,7 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   let sortedValues = 0;
   let ownKeysPut = 0;
   const visited = ({ start, end, leasedOnly }: ReadRange): number => store.count({ start, end, leasedOnly });
-  // A step also sees the keys that earlier steps have put.
+  // Count one extra key for each step of the transaction, because earlier steps may put keys into the range.
   const keysIn = (range: ReadRange): number => visited(range) + (steps ||= countOperations(transaction));
 
   const ofSkipped = (range: DataRange): number =>
@@ -58,8 +58,8 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
     // A read of the past, a sort or a filter may visit the whole range. Any other read ends when the answer is full.
     const readsAll = revision !== 0 || (only !== "count" && (order !== undefined || filter !== undefined));
     if (isOneKey(query) || !readsAll) return only === "count" ? 0 : ofSkipped(query);
-    // These two reads are charged for the whole range, even with `leasedOnly`: any key may have had a lease in the
-    // past, and a put can give a lease to a large value just before a sort by value.
+    // A read of a past revision or a sort by value is charged for the whole range, even with `leasedOnly`: any key may
+    // have had a lease in the past, and a put can give a lease to a large value just before the sort.
     const range = revision === 0 && order?.by !== "value" ? query : { start, end };
     const keys =
       keysIn(range) + (revision === 0 ? 0 : Math.floor(store.history.changesToPass(revision) / CHANGES_PER_KEY));
@@ -68,7 +68,8 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   const ofSortByValue = (query: RangeQuery, keys: number): number => {
     sortedValues += keys;
     if (precision === "estimate" || sortedValues > MAX_SORTED_VALUES) return Infinity;
-    // A revision that cannot be read is refused later. Members differ in how much of it they still hold.
+    // For a compacted or future revision, which is refused later, measure the current one instead. Members differ in
+    // how much compacted history they hold, but must compute the same cost.
     const revision = query.revision < store.compactRevision || query.revision > store.revision ? 0 : query.revision;
     const { items } = store.page({ start: query.start, end: query.end, revision, limit: 0 });
     return Math.floor((sizeOf(items) * COMPARISONS_PER_VALUE) / COMPARED_BYTES_PER_KEY);
@@ -95,7 +96,10 @@ export function exceededLimit(cost: Cost): "scannedKeys" | "copiedBytes" | null 
   return cost.copiedBytes > LIMITS.copiedBytes.value ? "copiedBytes" : null;
 }
 
-/** A scan compares each key with the bounds of its range. */
+/**
+ * The cost of scanning one key of this range. It grows with the length of the bounds, because each key is compared with
+ * them.
+ */
 function weightOfBounds({ start, end }: KeyRange): number {
   return weightOfKey(Math.max(start.length, end.length));
 }

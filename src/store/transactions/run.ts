@@ -46,7 +46,8 @@ export function* runTransaction(
   const grants = grantsOf(branch);
   const refusal = grants.length === 0 ? null : refusalOfGrants(keys, grants, owner);
   if (refusal !== null) return refusal;
-  // The leases with chosen ids come first, so that no implicit lease takes one of those ids.
+  // Grant the leases whose ids the client chose before running the steps, so that no generated lease id collides with
+  // them.
   for (const { id, ttlMs } of grants)
     if (id !== NO_LEASE) keys.leases.grant({ id, ttlMs, owner: owner.name }, logTimeMs);
   const run = new TransactionRun(keys, owner.name, logTimeMs);
@@ -100,7 +101,10 @@ function refusalOfGrants({ leases }: Keyspace, grants: readonly Grant[], owner: 
   return limit === null ? null : refusedAtLimit("SYNOD_ERR_QUOTA", limit);
 }
 
-/** The puts that bring a value, and the deletes of single keys. The delete of a range makes no room for its puts. */
+/**
+ * The branch's writes that count for byte quotas: puts with a value, and deletes of single keys. Space that a range
+ * delete frees is not credited to the same transaction.
+ */
 function changesOf({ steps }: Branch): SizeChange[] {
   return steps.flatMap(({ operation, nested }) => {
     if (nested !== null) return changesOf(nested);

@@ -15,17 +15,18 @@ export interface Changes {
 }
 
 /**
- * Says where the history has the records that a step saw, in key order. `after` is the transaction's revision.
+ * Splits the range of a transaction's step into parts, in key order, each with the revision that holds what the step
+ * saw. `after` is the transaction's revision.
  *
- * No revision has the state between two steps. But a transaction changes each key at most once. So the keys of earlier
- * steps already had their final state, and all others still had their first.
+ * No revision has the state between two steps, but a transaction changes each key at most once. So the keys that
+ * earlier steps wrote are read at `after`, and all others at `after - 1`.
  */
 export function* seenParts({ start, end }: KeyRange, { earlier, later }: Changes, after: number): Steps<SeenPart[]> {
   if (earlier.length === 0 && later) return [{ start, end, revision: after - 1 }];
   if (!later || isOneKey({ start, end })) return [{ start, end, revision: after }];
   const parts: SeenPart[] = [];
   let next: Uint8Array | null = start.length === 0 ? ALL_KEYS.start : start;
-  /** Null stands for the end of all keys. */
+  /** Adds the part from `next` up to `key`, to be read at `revision`. A null `key` means the end of the range. */
   const advanceTo = (key: Uint8Array | null, revision: number): void => {
     if (next === null || (key !== null && compareKeys(key, next) <= 0)) return;
     const isLast = key === null || (!isToTheEnd({ start, end }) && compareKeys(key, end) >= 0);

@@ -14,8 +14,8 @@ import { commandStart, withoutEtcdPrincipal } from "../etcd-users/etcd-principal
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
 /**
- * A put with a TTL takes many times more memory than bytes in the log, so a flood of them could overshoot the quota.
- * The first one in a transaction counts as an ordinary write.
+ * The weight of a put with a TTL, in scanned keys. Its lease takes many times more memory than bytes in the log, so a
+ * flood of them could overshoot the quota. The first one in a transaction adds no weight.
  */
 const KEYS_PER_GRANT = 16;
 /** The size of a range is guessed from this many of its records. */

@@ -17,7 +17,10 @@ type Needs = Pick<
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = bound("memberRequests", 64);
 const TOO_MANY = "Too many membership requests are in progress on this member. Send one at a time.";
-/** The timeout for listing the members: one round trip. The caller can fall back on what this member knows. */
+/**
+ * The timeout for asking the leader for the member list. It is short, because that takes one round trip, and the caller
+ * can fall back on this member's own list.
+ */
 const VIEW_TIMEOUT_MS = 1_000;
 /** The pause before the next attempt when there is no leader to ask. */
 const RETRY_MS = 50;
@@ -48,7 +51,7 @@ export class MemberRequests {
   readonly #open = new Map<number, Open>();
   /** The callbacks of changes that this member passed to its core, by change id. */
   readonly #changes = new Map<number, (answer: MemberAnswer) => void>();
-  /** Open requests from peers. A repeated one is not passed to the core again. */
+  /** The peers' requests that are in progress here, so that a retry is not passed to the Paxos core a second time. */
   readonly #fromPeers = new Set<string>();
   #nextId: number;
 
@@ -142,7 +145,10 @@ export class MemberRequests {
     return { configuration, configurationSlot, done, chosenThrough, progress, problems: this.#health.problems() };
   }
 
-  /** Proposals wait during a transfer, so a target that cannot take over is refused at once. */
+  /**
+   * Starts a leadership transfer, or returns an error if `target` cannot take over. It checks first, because all
+   * proposals wait during a transfer.
+   */
   #transfer(target: MemberId): SynodError | null {
     const { self, core } = this.#context;
     if (!isVoter(core.configuration, target))
@@ -202,7 +208,10 @@ const CANNOT_LEAD =
   "That member does not respond or is not live, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.";
 const TIMED_OUT =
   "The change was not completed in time, but may still take effect. Retry: the same change is never made twice.";
-/** The message of a removed member. The unanswered change may be the very one that removed it. */
+/**
+ * The error message for a membership change that is unanswered when this member is removed, perhaps by that very
+ * change.
+ */
 const CUT_OFF =
   "This member has left the cluster and cannot find out whether the change was made. Retry on another member: the same change is never made twice.";
 

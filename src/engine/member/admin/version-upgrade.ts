@@ -75,7 +75,10 @@ export class VersionUpgrade {
     void this.#allow(version, () => this.#context.peers.send(from, { type: "versionAllowed", version }));
   }
 
-  /** One request at a time: the leader repeats a request that was not answered. */
+  /**
+   * Durably records that the data directory may hold `version`, and then calls `done`. A call during an earlier one is
+   * dropped, because the leader repeats unanswered requests.
+   */
   async #allow(version: number, done: () => void): Promise<void> {
     if (this.#allowing) return;
     this.#allowing = true;
@@ -98,7 +101,7 @@ export class VersionUpgrade {
     this.#proposeIfReady();
   }
 
-  /** A disconnected peer may come back running a different release. */
+  /** Forgets which version the peer has allowed, because the peer may reconnect running a different release. */
   linkClosed(peer: MemberId): void {
     this.#allowed.delete(peer);
   }

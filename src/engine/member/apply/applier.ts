@@ -29,7 +29,10 @@ export interface ApplyListener {
 const BUDGET_MS = 5;
 /** How many steps of memory reclamation to run per turn. */
 const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
-/** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
+/**
+ * How many small commands to apply between checks of the time budget. A large command can hold a thousand operations,
+ * so the time is checked for each.
+ */
 const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);
 const SMALL_COMMAND_BYTES = 1_024;
 /**
@@ -54,7 +57,7 @@ export class Applier {
   #waitingBytes = 0;
   /** The entry at the head of the queue, if it was only partly applied when time ran out. */
   #partial: { readonly commands: readonly Uint8Array[]; readonly results: Result[] } | null = null;
-  /** The epochs up to the end of the queue. */
+  /** The log's epochs (see `Epoch`), including those of entries that are queued but not applied yet. */
   #epochs: readonly Epoch[];
   /** Whether the state was discarded, and a snapshot is being restored. */
   #replacing = false;

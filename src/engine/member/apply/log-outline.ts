@@ -4,7 +4,10 @@ import type { Slot } from "../../../paxos/ids.ts";
 import { holdsCommands, originOf } from "../../../paxos/value.ts";
 import { Digest, mixInteger } from "../../../base/codec/digest.ts";
 
-/** How many epochs are kept. An election begins one epoch, and a membership change begins two. */
+/**
+ * How many epochs of the log a member keeps for fork detection. An election begins one epoch, and a membership change
+ * begins two.
+ */
 export const MAX_EPOCHS = 256;
 const MAX_VOTES = 16;
 
@@ -14,7 +17,7 @@ export interface LogOutline {
   readonly epochs: readonly Epoch[];
 }
 
-/** Commands that a member has accepted. It does not know whether they were chosen. */
+/** An entry with commands that a member has accepted, but does not know to be chosen. */
 export interface Vote {
   readonly slot: Slot;
   readonly origin: Ballot;

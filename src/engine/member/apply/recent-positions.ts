@@ -9,11 +9,13 @@ const KEPT_SLOTS = 256 * 1024;
 export class RecentPositions {
   /** The slot of the snapshot that the state was loaded from; 0 if there was none. */
   readonly loadedSlot: number;
-  /** The last slot with commands up to `loadedSlot`. The slots between the two all have the same position. */
+  /**
+   * The last slot up to `loadedSlot` that had commands. Revision and checksum are the same from there to `loadedSlot`.
+   */
   readonly #firstSlot: number;
   readonly #revisions: number[] = [];
   readonly #checksums: number[] = [];
-  /** The checksums of the applied entries alone. Empty unless the state machine has `runsUserCode`. */
+  /** `ReplicatedState.logChecksum` after each slot. Empty unless the state machine has `runsUserCode`. */
   readonly #logChecksums: number[] = [];
   #count = 0;
   #lastCommandSlot = 0;
@@ -29,7 +31,7 @@ export class RecentPositions {
     return this.#lastCommandSlot;
   }
 
-  /** The state now includes the next slot. */
+  /** Records the state's revision and checksums. Call it once after each applied slot. */
   add(state: ReplicatedState): void {
     this.#revisions[this.#count % KEPT_SLOTS] = state.revision;
     this.#checksums[this.#count % KEPT_SLOTS] = state.checksum;
@@ -38,7 +40,7 @@ export class RecentPositions {
     this.#count += 1;
   }
 
-  /** Null if the slot is forgotten, or not applied yet. */
+  /** The state's revision and checksum after `slot`. Null if the slot is too old, or not applied yet. */
   at(slot: number): Position | null {
     const place = this.#placeOf(slot);
     if (place === null) return null;

@@ -6,7 +6,10 @@ import { StateRestorer } from "../../state/restorer.ts";
 import { decodeOrCorrupt, reread } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
-/** Restoring this much takes a few milliseconds (rule 26, bounded work). */
+/**
+ * How many bytes of a snapshot are read and restored in one step, which takes a few milliseconds (rule 26, bounded
+ * work).
+ */
 const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
 
 /**
@@ -43,7 +46,7 @@ async function restore<S extends ReplicatedState>(reader: SnapshotReader, machin
       offset = end;
     }
   } finally {
-    // The principal closes the file next, so wait for the pending read.
+    // Wait for the pending read, because the caller closes the snapshot file next.
     await next.catch(() => {});
   }
   return decodeOrCorrupt(name, reader.size, () => {

@@ -39,7 +39,7 @@ export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> 
   readonly round: number;
   /** Every slot up to here is known to be chosen. */
   readonly knownChosen: Slot;
-  /** Slots that the directory lacks, although it has or had later ones. */
+  /** The slots whose entries are lost from the data directory. They were applied as no-ops. */
   readonly missing: readonly Slot[];
   readonly fence: Fence | null;
   /** One message for each finding. Empty if the files are intact. */
@@ -173,7 +173,7 @@ async function applyAll(applier: Applier, wal: WalDirectory & Pick<SalvagedWal, 
   while (applier.slot < last) {
     const run = wal.segments.find(applier.slot + 1, last);
     if (run === null) missing.push((applier.slot + 1) as Slot);
-    // These bytes were valid a moment ago, and may be the last copy. So they get more attempts than usual.
+    // Try the read more often than usual, because these entries were valid a moment ago, and may be the last copy.
     const values = run && (await reread(() => readRun(wal, run, Infinity), 5));
     applier.pushValues(values ?? [encodeValue({ kind: "noop" })]);
     while (applier.run());

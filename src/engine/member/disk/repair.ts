@@ -12,7 +12,10 @@ const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5 * 60_000;
 /** Corruption that is found this long after the last repair resets the backoff. */
 const FORGET_MS = 60 * 60_000;
-/** After this many failed attempts in a row, the member gives up, unless its memory may be the last copy. */
+/**
+ * After this many failed repairs in a row, the member fences itself, unless its memory may hold the last copy of a
+ * write.
+ */
 const MAX_FAILURES = 5;
 
 /**
@@ -83,9 +86,9 @@ export class Repair {
   }
 
   #start(): void {
-    // A repair needs space, and must not use up the reserve (rule 15, full disk).
+    // Do not repair on a full disk, because that would use up the reserved WAL segment (rule 15, full disk).
     if (this.#context.parts.storage.stats().full) return;
-    // A repair writes a snapshot, which would make a diverged state permanent.
+    // Do not repair while the state has diverged, because the repair's snapshot would make the wrong state permanent.
     if (this.#context.status.isDiverged) return;
     assert(this.#running === null, "one repair runs at a time");
     this.#running = this.#attempt()

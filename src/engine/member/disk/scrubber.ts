@@ -4,7 +4,7 @@ import type { Repair } from "./repair.ts";
 
 type Needs = Pick<Context, "parts" | "core" | "applier" | "peers" | "status">;
 
-/** The scrubber ticks once a second, so this is its highest rate. */
+/** How many bytes the scrubber rereads per tick, that is, per second. */
 const BYTES_PER_TICK = bound("scrubBytesPerTick", 4 * 1024 * 1024);
 /** The pause between scrubs, as a multiple of the last scrub's duration. Also the ticks before the first scrub. */
 const REST_TICKS = bound("scrubRestTicks", 10);
@@ -15,7 +15,10 @@ export const TICKS_PER_SAVE = bound("ticksPerProgressSave", 5);
  * merely show how old a copy of a data directory is.
  */
 export const TICKS_PER_IDLE_SAVE = 30;
-/** The peers report their counts of WAL records within this many ticks. */
+/**
+ * The progress file needs one more save this many ticks after the last activity. By then, the peers have reported their
+ * final counts of WAL records.
+ */
 const REPORT_TICKS = 2;
 
 /** Rereads the data directory again and again, so that corruption is found while the memory can still repair it. */
@@ -49,7 +52,7 @@ export class Scrubber {
     const { core, applier, peers, parts } = this.#context;
     const { ballot, lastSlot, inContact } = core.status();
     const activity = [ballot.round, lastSlot, applier.slot, ...peers.all()].join();
-    // Without a leader, this member cannot tell whether the others are idle.
+    // Having no leader counts as activity, because this member then cannot tell whether the others are idle.
     if (activity !== this.#activity || !inContact) this.#activeAtTick = this.#ticks;
     this.#activity = activity;
     const isIdle = this.#savedAtTick >= this.#activeAtTick + REPORT_TICKS;

@@ -27,7 +27,10 @@ export function overlapping(boots: readonly Boot[]): Boot[] {
   );
 }
 
-/** The boots to repeat in every report: the newest of each member, and all that overlap. */
+/**
+ * Selects the boots (runs of a member's process) to send in every `LogReport`: the newest of each member, and those
+ * that prove a rollback (see `overlapping`).
+ */
 export function newsIn(boots: readonly Boot[]): Boot[] {
   const newest = boots.filter(({ member }, index) => member !== boots[index - 1]?.member);
   return [...new Set([...newest, ...overlapping(boots)])];

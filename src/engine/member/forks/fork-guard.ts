@@ -22,7 +22,7 @@ type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "st
 const PATIENCE_TICKS = 2;
 
 export interface ForkGuardDeps {
-  /** The rest of the member may use the link to this peer, until `close`. */
+  /** Allows all messages on the link to this peer, until `close`. Otherwise the link carries only log reports. */
   open(peer: MemberId): void;
   close(peer: MemberId): void;
   readonly status: Pick<MemberStatus, "enterFork" | "leaveFork" | "enterFence">;
@@ -105,8 +105,8 @@ export class ForkGuard {
     if (proof !== null) return this.#fenceAsCopy(proof, report);
     this.#remember(report.boots);
     this.#forkedPeers.delete(peer);
-    // Pass a new peer's boots on to all peers at once. They may prove that a third member was rolled back, and that
-    // member must learn it before it votes again.
+    // After a peer's first report, report to all peers at once. The peer's list of boots may prove that a third
+    // member's data directory was rolled back, and that member must learn it before it votes again.
     if (isFirst) this.report();
     else if (!report.heard) this.#send(peer, link);
     if (isFirst) this.#deps.open(peer);

@@ -69,7 +69,10 @@ export class PeerHashes {
 
 interface Link {
   report: StateReport;
-  /** The oldest and the newest report whose slots this member has yet to apply. */
+  /**
+   * The peer's state reports that cannot be compared yet, because this member has not applied their slots. Only the
+   * oldest and the newest are kept.
+   */
   ahead: StateReport[];
   /** The last slot at which the peer and this member had the same state; -1 if none is known. */
   sameAt: number;
@@ -97,7 +100,10 @@ export class StateHashCheck {
   /** The slot of the newest hash mismatch. This member serves again once a majority has confirmed its state there. */
   #differedAt = 0;
   #divergedTicks = 0;
-  /** How this member found that it contradicts a confirmed state. */
+  /**
+   * What showed that this member's state contradicts one that a majority confirmed: its own replay, or a peer's report.
+   * Null if nothing did.
+   */
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
   #hasRepaired = false;
@@ -169,7 +175,7 @@ export class StateHashCheck {
     this.#settle();
   }
 
-  /** The state has reached another slot. */
+  /** Runs the hash comparisons that were waiting for the slot that was just applied. */
   applied(): void {
     const { applier, peers } = this.#context;
     const endsReplay = this.#isUnchecked && applier.slot >= this.#confirmed.slot;
@@ -214,7 +220,7 @@ export class StateHashCheck {
     for (const peer of to) peers.send(peer, { type: "state", ...report, asks });
   }
 
-  /** Returns false if no report was due. */
+  /** Compares the peers' reports whose slots this member has now applied. Returns false if there were none. */
   #compareDue(): boolean {
     const { applier } = this.#context;
     let wasDue = false;
@@ -236,7 +242,8 @@ export class StateHashCheck {
       this.#mismatchedPeers.add(peer);
       this.#differedAt = Math.max(this.#differedAt, report.slot);
     }
-    // The more recent confirmation wins. An outvoted peer can gain a majority when other members restart with its code.
+    // Check against the peer's majority-confirmed hash only if it is newer than this member's. The newer one wins,
+    // because an outvoted peer can gain a majority when other members restart with its version of the application.
     if (report.confirmed.slot <= this.#confirmed.slot) return;
     if (this.#matches(report.confirmed) === false) this.#wrongBy ??= "peer";
     this.#confirm(report.confirmed.slot);
@@ -254,7 +261,7 @@ export class StateHashCheck {
     const sameAt = (id: MemberId): number => (id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0));
     this.#confirm(reachedByQuorum(core.configuration, sameAt));
     const [before, now] = [this.#standing, (this.#standing = this.#judge())];
-    // No majority is left whose state this member could take.
+    // Fence this member if its replay gave a wrong state, and no majority is left to repair the state from.
     if (this.#wrongBy === "replay" && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
       this.#deps.status.enterFence({ kind: "disk", reason: OTHER_REPLAY });
     if (now === before) return;

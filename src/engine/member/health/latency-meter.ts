@@ -3,9 +3,9 @@ import type { Context } from "../context.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "clock" | "core" | "peers">;
 
-/** A peak is taken over this many samples, about one a second. So a slow period is forgotten within seconds. */
+/** How many latency samples are kept, about one a second. So a slow period stops affecting timeouts within seconds. */
 const WINDOW = 8;
-/** The slowest sync of this period is one sample. */
+/** Sync latency is sampled once per period of this length, by taking the period's slowest sync. */
 const SYNC_PERIOD_MS = 1_000;
 /** A ping without a pong counts as lost after this time. No cluster works with such a round trip. */
 const PING_LOST_MS = 5_000;
@@ -96,7 +96,7 @@ export class LatencyMeter {
   }
 }
 
-/** A link has at most one ping a second, so the time of a ping identifies it. */
+/** A ping's id is the time at which it was sent. That is unique, because a link has at most one ping a second. */
 const idOf = (pingedAtMs: number): number => Math.floor(Math.abs(pingedAtMs));
 
 const toMicrosecond = (ms: number): number => Math.round(ms * 1_000) / 1_000;

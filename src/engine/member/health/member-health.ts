@@ -16,7 +16,7 @@ type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "aw
  * the core does, which is at most 6 s. That leaves time for a probe and a report, so a hung disk is found within 10 s.
  */
 const MIN_PATIENCE_MS = 5_000;
-/** A member no longer hears a linked peer after this many of the peer's reports are missing. */
+/** A linked peer counts as silent once more than this many of its health reports in a row are missing. */
 const MISSED_REPORTS = 6;
 /** A member accepts no more entries while this many bytes wait for its disk (rule 26, bounded work). */
 export const MAX_UNSYNCED_BYTES = bound("unsyncedBytes", 32 * 1024 * 1024, 1_000);
@@ -36,7 +36,10 @@ interface Peer {
 export class MemberHealth {
   readonly #context: Needs;
   readonly #status: Transitions;
-  /** Measured in awake time, so that a pause of the process is not mistaken for lag. */
+  /**
+   * How far the state is behind the cluster's. Measured in `AwakeTime`, so that a pause of the process is not mistaken
+   * for lag.
+   */
   readonly #lag = new Lag();
   /** The peers that this member has a link to. */
   readonly #peers = new Map<MemberId, Peer>();
@@ -109,7 +112,10 @@ export class MemberHealth {
     return !status.has("forked") && isQuorum(core.configuration, (voter) => isReady(this.#peers.get(voter)));
   }
 
-  /** Whether to process a message. One that would only queue up before the disk is dropped, as if it had been lost. */
+  /**
+   * Whether to process a peer's message. Messages with log entries are dropped, as if lost, while the disk is stalled
+   * or too many bytes wait for it.
+   */
   mayTake(message: PeerMessage): boolean {
     if (message.type !== "paxos") return true;
     const { type } = message.message;

@@ -111,7 +111,7 @@ export class LinkedPeers {
     return sent;
   }
 
-  /** Without a link nothing is sent, so any version will do. */
+  /** The message format version to use for `peer`. Without a link nothing is sent, so any version will do. */
   #versionFor(peer: MemberId): number {
     return this.#versions.get(peer) ?? this.#codec.oldest;
   }

@@ -45,7 +45,10 @@ export interface LogReport extends LogOutline {
   readonly heard: boolean;
   /** The sender has found that the two logs differ at this slot. */
   readonly differsAt: Slot | null;
-  /** Whether the sender's state has an alarm about the receiver. Only a side with a quorum can write one. */
+  /**
+   * Whether the sender's state has a fork alarm about the receiver. Only a side of the fork with a quorum can raise
+   * one.
+   */
   readonly alarmed: boolean;
 }
 

@@ -48,7 +48,7 @@ function faultInSnapshot(handle: SnapshotHandle, cluster: string, faultInPaxos: 
   if (handle.cluster !== cluster) return "its snapshot belongs to another cluster";
   if (!isConfiguration(handle.configuration)) return "a configuration is invalid";
   if (handle.epochs.length > MAX_EPOCHS) return "its snapshot has too many epochs";
-  // Like chosen entries, a snapshot implies a promise.
+  // Validate the snapshot's slot and promised ballot as if they had come in an empty `chosenEntries` message.
   const { promised, slot: fromSlot } = handle;
   return faultInPaxos({ type: "chosenEntries", promised, fromSlot, chosenThrough: fromSlot, values: [] });
 }

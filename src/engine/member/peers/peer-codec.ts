@@ -11,7 +11,7 @@ import { decodePeerMessage, encodePeerMessage, type PeerMessage } from "./peer-m
 export interface PeerCodec {
   readonly oldest: number;
   readonly newest: number;
-  /** The result may be sent to several peers that use the same version. */
+  /** Encodes a message in this version of the format. The bytes may be sent to several peers that use that version. */
   encode(message: PeerMessage, version: number): Uint8Array;
   /** Byte arrays in the message are views into `bytes`. Throws `DecodeError`. */
   decode(bytes: Uint8Array, version: number): PeerMessage;

@@ -69,7 +69,10 @@ export type PeerMessage =
   | ({ readonly type: "health" } & HealthReport)
   /** The leader asks a member to lock out releases that do not support this state version. */
   | { readonly type: "allowVersion"; readonly version: number }
-  /** The member confirms that it has locked out those releases (rule 25a, rolling updates). */
+  /**
+   * The reply to `allowVersion`: releases that lack this state version now refuse the member's data directory (rule
+   * 25a, rolling updates).
+   */
   | { readonly type: "versionAllowed"; readonly version: number }
   /** Measures the round trip. The pong repeats `id`, and tells how long its sender's syncs take. */
   | { readonly type: "ping"; readonly id: number }

@@ -21,7 +21,7 @@ export interface StateReport extends Checkpoint {
    */
   readonly confirmed: Checkpoint;
   readonly standing: Standing;
-  /** Whether the receiver should report as soon as it has applied `slot`. */
+  /** Whether the receiver should reply with its own state hash as soon as it has applied `slot`. */
   readonly asks: boolean;
 }
 

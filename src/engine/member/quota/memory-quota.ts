@@ -32,7 +32,7 @@ export class MemoryQuota {
   readonly #context: Needs;
   /** The quotas of the other members, in bytes. */
   readonly #quotas = new Map<MemberId, number>();
-  /** The last value that the observer heard. */
+  /** Whether memory was full when `observer.memorySpace` was last called, so that only changes are reported. */
   #wasFull = false;
 
   constructor(context: Needs) {
@@ -44,7 +44,10 @@ export class MemoryQuota {
     return { usedBytes: usedBytes(this.#context.state.memory), quotaBytes: this.#context.plan.quotaBytes };
   }
 
-  /** Like `own`, but without the memory that only a later write can free. That part must not block writes. */
+  /**
+   * This member's memory usage and quota, without `StateMemory.leftOver`. Only a later write can free that memory, so
+   * it must not block writes.
+   */
   get counted(): MemoryUse {
     const { memory } = this.#context.state;
     return {

@@ -25,12 +25,13 @@ export class SpaceGuard {
   readonly #snapshots: SnapshotTaker;
   readonly #space: DiskSpace;
   /**
-   * The backoff is longer than the pause between two offers of leadership, so the second offer goes to another voter.
+   * Skips voters that were recently offered leadership. The backoff exceeds the pause between two offers, so the second
+   * offer goes to another voter.
    */
   readonly #backOff = new TransferBackOff(2 * WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
   #freedSpaceAtMs = -Infinity;
-  /** The last decision passed to the core. */
+  /** Whether the Paxos core was last told `diskFull`, which makes it refuse commands that grow the state. */
   #refusesGrowth = false;
 
   constructor(context: Needs, snapshots: SnapshotTaker) {

@@ -79,7 +79,7 @@ export class ReadRouter {
       return;
     }
     this.#confirmed.push({ slot: outcome.slot, reads });
-    // Nearly sorted already: slots only decrease when the leader changes.
+    // Sorting by slot is cheap, because the list is nearly sorted: slots only decrease when the leader changes.
     this.#confirmed.sort((a, b) => a.slot - b.slot);
   }
 
@@ -102,7 +102,7 @@ export class ReadRouter {
   expire(): void {
     if (this.#held === 0) return;
     const cutoffMs = this.#context.clock.nowMs() - this.#context.waitMs("request");
-    // Fail the expired reads at the end, because `answer` may submit another read.
+    // Collect the expired reads and fail them after the scan, because a read's callback may submit another read.
     const expired: Read[] = [];
     const inTime = (read: Read): boolean => {
       if (read.acceptedAtMs > cutoffMs) return true;

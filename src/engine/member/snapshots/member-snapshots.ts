@@ -17,7 +17,9 @@ type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | 
  */
 const KEPT_SNAPSHOTS = 2;
 const KEPT_WALS = 4;
-/** Extra room for the kept WAL, because it grows and shrinks by whole segments. */
+/**
+ * Added to the limit on the WAL that is kept for lagging peers, because the WAL grows and shrinks by whole segments.
+ */
 const SEGMENTS_BYTES = bound("spareWalBytes", 128 * 1024 * 1024);
 /** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
 const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
@@ -106,7 +108,8 @@ export class MemberSnapshots {
     from: MemberId,
     message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
   ): void {
-    // Ignoring a message is safe, because `SnapshotFetch` asks again.
+    // A diverged member ignores snapshot requests, and `accepts` may reject a chunk. Both are safe, because
+    // `SnapshotFetch` asks again.
     if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
     else if (message.type === "snapshotRequest" && !this.#context.status.isDiverged)
       void this.#server.answer(from, message);
@@ -122,7 +125,10 @@ export class MemberSnapshots {
     void this.#server.tick();
   }
 
-  /** Keeps the log above each of these slots in spite of snapshots, as long as it is whole and within its bound. */
+  /**
+   * Keeps the log above each of these slots for archivers, even after a snapshot covers it. That ends if part of it is
+   * already deleted, or if the WAL grows too large.
+   */
   keepLogAbove(slots: readonly number[]): void {
     this.#readers = slots;
   }
@@ -136,8 +142,9 @@ export class MemberSnapshots {
   }
 
   /**
-   * Peers that catch up need the log above this slot. Without it they would need the next snapshot, and so on. The disk
-   * keeps it while it has room, so neither snapshots nor writes wait for them.
+   * The slot above which the log must be kept for lagging peers and archivers. Without that log, a peer would need one
+   * snapshot after another. Null if nobody needs it or the WAL has no room, so that snapshots and writes never wait for
+   * a peer.
    */
   get #wantedAbove(): Slot | null {
     const { log, laggingThrough } = this.#context.core;

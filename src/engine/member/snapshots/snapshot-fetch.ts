@@ -13,10 +13,16 @@ const RETRY_MS = 1_000;
 const MAX_RETRIES = bound("fetchRetries", 15, 2);
 /** How many retries may go unanswered before another peer's snapshot is preferred. */
 const PATIENT_RETRIES = bound("patientRetries", 5);
-/** The window is this share of the snapshot, so that it is small beside the state, but at least a few parts. */
+/**
+ * At most this share of a snapshot is requested ahead of what is written to disk, so that it takes little memory beside
+ * the state. The minimum is `MIN_WINDOW_PARTS`.
+ */
 const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
-/** Limits the window to what the link has been delivering in this time, because accepts queue behind snapshot parts. */
+/**
+ * No more is requested ahead than the link has been delivering in this time, because Paxos accept messages queue behind
+ * snapshot parts.
+ */
 const WINDOW_MS = 500;
 
 export interface SnapshotFetchDeps {
@@ -49,11 +55,14 @@ export class SnapshotFetch {
   readonly #startedAtMs: number;
   #handle: SnapshotHandle | null = null;
   #size = 0;
-  /** Bytes from the start of the snapshot. */
+  /** How many bytes of the snapshot are written to disk, received (`#offset`), and requested. */
   #written = 0;
   #offset = 0;
   #requested = 0;
-  /** Whether the bytes from `#offset` on were requested again. Every later part shows the same gap. */
+  /**
+   * Whether the bytes from `#offset` on were requested again after a lost part. Every later part reveals the same gap,
+   * and must not cause another request.
+   */
   #rewound = false;
   /** When a part last arrived, or a request was sent. */
   #activeAtMs = 0;

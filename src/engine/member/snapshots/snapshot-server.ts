@@ -10,7 +10,10 @@ export const SNAPSHOT_PART_BYTES = 192 * 1024;
 export const MAX_WINDOW_PARTS = bound("windowParts", 64);
 /** The maximum number of concurrent transfers. A transfer that gets no request for `IDLE_MS` is closed. */
 const MAX_TRANSFERS = 16;
-/** A fetcher asks again at least once per part, and a part takes far less than this even at 20 Mbit/s. */
+/**
+ * A snapshot transfer is closed after this long without a request. The peer asks at least once per part, and a part
+ * takes far less than this even at 20 Mbit/s.
+ */
 const IDLE_MS = 10_000;
 
 export interface SnapshotServerDeps {
@@ -26,7 +29,10 @@ export interface SnapshotServerDeps {
   failed(error: unknown): void;
 }
 
-/** A read takes a few turns of the event loop. With one part per read, a busy member would leave the link idle. */
+/**
+ * How many snapshot parts are read from disk at once. A read takes a few turns of the event loop, so with one part per
+ * read, a busy member would leave the link idle.
+ */
 const PARTS_PER_READ = bound("partsPerRead", 4);
 /** The delay before each read while clients are waiting for this member. It allows about 1.5 Gbit/s. */
 const PACE_MS = 4;
@@ -97,7 +103,7 @@ export class SnapshotServer {
     transfer.sending = true;
     do {
       if (this.#deps.busy()) await new Promise<void>((resolve) => this.#deps.after(PACE_MS, resolve));
-      // The transfer may have ended in the meantime.
+      // Stop if the transfer was closed while this loop waited.
       if (this.#transfers.get(to) !== transfer) return;
       const offset = transfer.next;
       transfer.next = Math.min(transfer.end, offset + PARTS_PER_READ.value * this.#deps.partBytes);
@@ -137,7 +143,7 @@ export class SnapshotServer {
   async #begin(from: MemberId, { minSlot, slot }: Request): Promise<Transfer | null> {
     if (this.#transfers.size >= MAX_TRANSFERS) return null;
     const reader = await this.#storage.openSnapshot();
-    // A transfer can resume after a pause or a restart of this member, as long as its snapshot is still the newest.
+    // A peer that resumes a transfer names its snapshot by `slot`. It must start over if that is no longer the newest.
     const replaced = reader !== null && slot !== 0 && reader.handle.slot !== slot;
     if (reader === null || reader.handle.slot < minSlot || replaced) {
       await reader?.close();

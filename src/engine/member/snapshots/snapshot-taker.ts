@@ -23,7 +23,7 @@ export class SnapshotTaker {
   readonly #context: Needs;
   readonly #everyBytes: number;
   #running: Promise<void> | null = null;
-  /** The running snapshot fits on the disk beside this much log. */
+  /** How large the WAL may grow before the snapshot that is being written would no longer fit on the disk. */
   #maxWalBytes = Infinity;
   #requested = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -71,7 +71,10 @@ export class SnapshotTaker {
     return bytesSinceSnapshot + (recordsSinceSnapshot / EVERY_RECORDS) * this.#everyBytes;
   }
 
-  /** Whether more log could fill the disk before the running snapshot is complete. Then nothing could free it. */
+  /**
+   * Whether writes must wait, because more WAL could fill the disk before the running snapshot is complete. Only a
+   * complete snapshot frees WAL space.
+   */
   get needsRoom(): boolean {
     return this.#running !== null && this.#context.parts.storage.stats().bytesSinceSnapshot >= this.#maxWalBytes;
   }

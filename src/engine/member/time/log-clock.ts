@@ -22,9 +22,14 @@ export type LogTimeState = Pick<ReplicatedState, "logTimeMs" | "hasDeadlines" | 
  * asleep, and nobody could renew a lease. A busy machine must not stop log time either, so this much always counts.
  */
 export const MAX_STEP_MS = 250;
-/** Commands, deadlines and readers may see a log time that is this old. It bounds a delay, and waits for nothing. */
+/**
+ * The resolution of log time: commands, deadlines and readers may see a value that is this old. It is not a timeout.
+ */
 export const RESOLUTION_MS = 250;
-/** While there are deadlines, the log lags by at most this. A restart of all members loses that time. */
+/**
+ * While leases or other deadlines exist, the leader writes log time to the log at least this often. A restart of all
+ * members loses the time since.
+ */
 export const MAX_UNLOGGED_MS = 30_000;
 
 /**
@@ -96,10 +101,11 @@ export class LogClock {
   }
 
   /**
-   * The readings that must precede the commands of a proposal. With `exact`, even a recent log time is too old.
+   * The log times to write before the commands of a proposal. None if the logged time is recent, unless `exact` is set.
    *
-   * A new leader first repeats the last reading that it has heard. It cannot just count on from there, because a leader
-   * in between may have granted leases at a lower time. The state knows that, and then ignores the reading.
+   * A new leader first logs the last time that it heard an earlier leader announce, under that leader's ballot. It
+   * cannot just count on from there, because a leader in between may have granted leases at a lower time. In that case
+   * the state has seen a higher ballot, and ignores the old announcement.
    */
   readingsToLog(ballot: Ballot, applied: LogTimeState, nowMs: number, exact: boolean): LogTime[] {
     const isRecent = this.#unloggedMs(ballot, applied, nowMs) < RESOLUTION_MS;
@@ -140,7 +146,8 @@ export class LogClock {
       this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;
     }
     const aheadMs = this.#offsetMs + this.#time.awakeMs - applied.logTimeMs;
-    // A leader may apply the readings of earlier leaders only after it has won. Until then, its state has an old time.
+    // Jump forward if the state's log time is ahead of this clock. That happens when a new leader applies the entries
+    // of earlier leaders only after its election.
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
     return Math.min(Math.max(0, aheadMs), this.#limitMs(applied));
   }

@@ -59,11 +59,12 @@ export class LogTimeAnnouncer {
   announced(from: MemberId, { timeMs, ballot }: Reading): void {
     const { logClock, core, peers, self, status } = this.#context;
     const order = compareBallots(ballot, core.ballot);
-    // Ignore readings of a higher ballot. If this member later logged one, the state would ignore this member's own.
+    // Ignore a log time from a ballot above this member's. If this member later logged it, the state would ignore all
+    // times from this member's own, lower ballot.
     if (order <= 0) logClock.hear({ timeMs, ballot });
     if (order !== 0 || from !== ballot.memberId || !status.votes) return;
-    // Confirm only the time until the pending sync began, because a member with a stalled or full disk still sends
-    // messages.
+    // Confirm log time only up to the start of the pending disk sync, because a member with a stalled or full disk
+    // still sends messages, but cannot commit.
     const confirmation = { timeMs: Math.max(0, Math.floor(timeMs - core.status().diskWaitMs)), ballot };
     if (from === self) this.confirmed(self, confirmation);
     else peers.send(from, { type: "timeConfirmed", ...confirmation });

@@ -63,7 +63,9 @@ const PACED_SHARE = 3 / 4;
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the bytes that a proposal and its timestamp add to each command, even when it holds only one. */
 export const PROPOSAL_OVERHEAD_BYTES = 64;
-/** More specific than the error's default message, which also covers disks. */
+/**
+ * The message of `SYNOD_ERR_NO_SPACE` at the memory quota. The default message is vaguer, because it also covers disks.
+ */
 const NO_MEMORY =
   "The state has reached the members' memory quota. Nothing was changed. Delete data, or give the members more memory.";
 
@@ -100,7 +102,10 @@ export class WriteAdmission {
   #nextOrder = 1;
   #held = 0;
   #heldBytes = 0;
-  /** The bytes of the writes that arrived while the queue was half full. Others are not counted, to keep them cheap. */
+  /**
+   * The queued bytes of each flow (see `flowOf`), for sharing the queue fairly. To save work, only writes that arrive
+   * while the queue is over half full are counted.
+   */
   readonly #shares = new Shares();
 
   constructor(context: Needs, snapshots: SnapshotTaker, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
@@ -116,7 +121,10 @@ export class WriteAdmission {
     return { held: this.#held, waiting: this.#waiting.length };
   }
 
-  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue, as others pass them. */
+  /**
+   * Whether `WritePacer` holds writes back until earlier ones end. Checking the first in the queue is enough, because
+   * cheap writes overtake expensive ones.
+   */
   get isPacing(): boolean {
     const [first] = this.#waiting;
     return first !== undefined && (first.weight > 0 || this.#exceedsWindow);
@@ -132,7 +140,7 @@ export class WriteAdmission {
     return pacer;
   }
 
-  /** Whether some writes may wait for long, although this member leads. */
+  /** Whether writes are held in the queue by pacing, a full log or full memory, rather than by the lack of a leader. */
   get holdsBack(): boolean {
     return this.isPacing || (this.#waiting.length > 0 && (this.#logIsFull || this.#memory.full));
   }
@@ -163,7 +171,7 @@ export class WriteAdmission {
   enqueue(command: Uint8Array, done: WriteDone, source: WriteSource | null): void {
     this.#context.schedule();
     const { maxWrites, maxBytes } = this.#limits;
-    // A small write counts with this size, so that one number stands for both limits.
+    // Count each write as at least `leastBytes`, so that `freeBytes` reflects both `maxWrites` and `maxBytes`.
     const leastBytes = Math.ceil(maxBytes / maxWrites);
     const freeBytes = Math.min((maxWrites - this.#held) * leastBytes, maxBytes - this.#heldBytes);
     const flow = freeBytes < maxBytes / 2 ? flowOf(command, this.#context.commands.senderBytes(command)) : null;
@@ -290,10 +298,14 @@ export class WriteAdmission {
     return Math.min(first === -1 ? writes.length : first, LIMITS.pacedWrites.value);
   }
 
-  /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
+  /**
+   * Weighs a write and adds it to the pacer, or returns false if it must wait. A waiting write is weighed again only
+   * once the pacer has room for its previous weight.
+   */
   #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
     if (!hasRoomFor(write, pacer)) return false;
-    // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
+    // The leader weighs a write by the work of applying it. A follower weighs only its size, because it only delays
+    // later writes on the link to the leader.
     write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
     if (write.weight > 0) write.flow ||= flowOf(write.command, this.#context.commands.senderBytes(write.command));
     if (!hasRoomFor(write, pacer)) return false;
@@ -301,7 +313,7 @@ export class WriteAdmission {
     return true;
   }
 
-  /** These writes went to `leader`, and are no longer in flight. That makes room for others. */
+  /** Removes writes that are no longer in flight from the pacer for `leader`, which makes room for waiting ones. */
   release(writes: readonly Write[], leader: MemberId | null): void {
     const pacer = this.#pacerFor(leader);
     for (const write of writes) pacer.remove(write);
@@ -326,7 +338,8 @@ export class WriteAdmission {
     this.#heldBytes -= write.command.length;
     assert(this.#held > 0 || this.#heldBytes === 0, "no bytes are held when no write is");
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
-    // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
+    // Sessions do not record some refusals (see `isForgotten`). On a retry, such a refusal leaves the outcome unknown,
+    // because another copy of the write may be executed, earlier or later.
     const isUnreliable =
       write.maybeExecuted && "type" in outcome && isForgotten(this.#context.machine.results, outcome);
     write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);

@@ -3,11 +3,14 @@ import { Shares } from "../../../base/fair-shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
 /**
- * A cost class takes writes until it holds this much weight. The last one may overshoot, so a cost class never blocks
- * for good.
+ * Each cost class (see `WritePacer`) admits writes until this much weight is in flight. The last write may overshoot,
+ * so that even the heaviest one gets in.
  */
 const CLASS_WEIGHT = FULL_WEIGHT / 2;
-/** A flow that holds less than `MODEST_WEIGHT` of a cost class may go on until the cost class holds `MAX_CLASS_WEIGHT`. */
+/**
+ * A flow (one principal's writes) with less weight than this in flight may exceed `CLASS_WEIGHT`, up to
+ * `MAX_CLASS_WEIGHT`. So one busy client cannot shut out the others.
+ */
 const MODEST_WEIGHT = CLASS_WEIGHT / 4;
 const MAX_CLASS_WEIGHT = 4 * FULL_WEIGHT;
 
@@ -15,7 +18,7 @@ export interface PacedWrite {
   readonly command: Uint8Array;
   /** The latest estimate of the write's cost; see `ReplicatedState.weigh`. */
   weight: number;
-  /** See `flowOf`. It matters only if the write has a weight. */
+  /** Who sent the write, for fair sharing; see `flowOf`. It matters only if `weight` is above 0. */
   flow: string;
 }
 
@@ -50,7 +53,10 @@ export class WritePacer {
     this.#freeBytes = windowBytes;
   }
 
-  /** Whether this write must wait for room in the window. The last write that gets in may overshoot. */
+  /**
+   * Whether this write must wait because too many bytes of small writes are in flight. The last write that gets in may
+   * overshoot.
+   */
   isWindowFullFor(write: PacedWrite): boolean {
     return this.#freeBytes <= 0 && bytesInWindow(write) > 0;
   }

@@ -98,8 +98,8 @@ export class WriteRouter {
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
     this.#admission.refuseLeaderOnly();
-    // Prefer the candidate: it is more recent than the leader, because a member drops its candidate on hearing a
-    // leader.
+    // Forward to an election's candidate rather than to the known leader. The candidate is newer information, because a
+    // member forgets it on hearing from a leader.
     const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
@@ -107,8 +107,8 @@ export class WriteRouter {
   }
 
   /**
-   * A member often learns that the old leader stepped down before it learns of the new one. Asking the old leader again
-   * and again would only keep both busy.
+   * Whether `peer` has just refused writes because it does not lead. Such a peer is skipped for a moment: its successor
+   * is often not known yet, and retrying at once would only keep both members busy.
    */
   #recentlyRefused(peer: MemberId): boolean {
     return this.#context.clock.nowMs() < (this.#refusals.get(peer) ?? -Infinity);
@@ -274,7 +274,8 @@ export class WriteRouter {
     for (const { index, outcome } of answers) {
       const write = batch.writes[index] as Write;
       if (write === ANSWERED) continue;
-      // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
+      // Take the write out of the batch. If it is resent to another leader, a later failure of this batch must not
+      // affect it.
       batch.writes[index] = ANSWERED;
       batch.answered += 1;
       this.#admission.release([write], from);
@@ -292,7 +293,9 @@ export class WriteRouter {
     this.#admission.requeue(write);
   }
 
-  /** A new leader may have refused a write just before it heard that it should lead, so it is asked again. */
+  /**
+   * Stops skipping the members that refused writes, because a new leader may have refused just before it began to lead.
+   */
   forgetRefusals(): void {
     this.#refusals.clear();
   }

@@ -7,7 +7,7 @@ export type WriteDone<R = Result> = (outcome: R | SynodError) => void;
 
 /** The sender of a write that must be proposed here or refused, but never forwarded. */
 export interface WriteSource {
-  /** Whether the sender is still receiving earlier answers. Its writes that have a weight then wait. */
+  /** Whether the link to the sender is backed up with earlier answers. The sender's expensive writes then wait. */
   isCongested(): boolean;
 }
 

@@ -7,8 +7,8 @@ export const BOOTSTRAP_FILE = "bootstrap.json";
  */
 export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as const;
 /**
- * Records that the member stopped as a second cluster. It is no permanent fence, but the next start checks for the
- * first cluster before it serves.
+ * Records that the member stopped because it had begun a second cluster beside an existing one. The next start looks
+ * for the existing cluster again before it serves.
  */
 export const CLUSTER_ID_MISMATCH_FILE = "cluster-id-mismatch.json";
 export const SOCKETS_FILE = "sockets.json";
@@ -46,7 +46,10 @@ export function isMemberDirectory(path: string): boolean {
   return ["", WAL_DIRECTORY, SNAPSHOT_DIRECTORY].includes(withoutCopy(path));
 }
 
-/** After a recovery the data directory has a second set of files, in a subdirectory. */
+/**
+ * Strips a leading `recovered/` or `replaced-…/` from a path. A recovery keeps a second set of the member's files
+ * there.
+ */
 function withoutCopy(path: string): string {
   const [first = "", ...rest] = path.split("/");
   return first === RECOVERED_DIRECTORY || BACKUP_PATTERN.test(first) ? rest.join("/") : path;

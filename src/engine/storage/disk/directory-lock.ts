@@ -61,8 +61,9 @@ function isOpenHere(path: string): boolean {
 }
 
 /**
- * Some file systems report every lock as taken. So try to lock a file that nobody else knows about. If the disk is too
- * full for that, assume that locks work: an earlier process could only be running if they do.
+ * Whether the file system supports locks. Some report every lock as taken, so this locks a new file that nobody else
+ * knows. If the disk is too full for that, it assumes that locks work: an earlier process could only be running if they
+ * do.
  */
 function hasLocks(path: string, tryLock: TryLock): boolean {
   const probe = `${path}-${randomBytes(8).toString("hex")}.tmp`;

@@ -63,7 +63,10 @@ export class DiskThread {
     await this.#ended;
   }
 
-  /** The counter may wrap around: the thread checks only whether it changed. */
+  /**
+   * Wakes the disk thread by incrementing a shared counter. Wrapping around is harmless, because the thread checks only
+   * for a change.
+   */
   #wake(): void {
     Atomics.add(this.#memory.signal, 0, 1);
     Atomics.notify(this.#memory.signal, 0);

@@ -88,7 +88,10 @@ export class NodeFileSystem implements FileSystem {
   }
 }
 
-/** Some file systems refuse O_DIRECT when the file is opened, and others when it is read. They get ordinary reads. */
+/**
+ * Opens a file with O_DIRECT, or for ordinary reads if the file system refuses that. It reads one byte as a test,
+ * because some file systems refuse only then.
+ */
 async function openDirect(path: string): Promise<FileHandle> {
   let file: FileHandle | undefined;
   try {
@@ -180,12 +183,12 @@ async function readDirect(fd: number, position: number, into: Uint8Array): Promi
   return into.subarray(0, wanted.length);
 }
 
-/** V8 maps whole pages for a resizable buffer, so it begins at the start of a page. */
+/** Allocates page-aligned memory for O_DIRECT. The buffer is resizable because V8 maps whole pages for those. */
 function alignedMemory(length: number): Uint8Array {
   return new Uint8Array(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
 }
 
-/** The pause after an attempt has failed, so slow attempts never overlap. */
+/** The pause between attempts to open a file while no file descriptor is available. */
 const RETRY_MS = 100;
 /** EMFILE: this process has too many open files. ENFILE: the whole system does. */
 const SHORTAGES: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE"]);

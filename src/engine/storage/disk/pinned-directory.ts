@@ -20,7 +20,10 @@ export class PinnedDirectory implements FileSystem {
   readonly #given: string;
   /** The absolute path, resolved once because an application may change its working directory. */
   readonly #path: string;
-  /** The path that the calls use. */
+  /**
+   * The path through which file operations reach the directory: on Linux its descriptor's link in /proc, otherwise
+   * `#path`.
+   */
   #root: string;
   #descriptor: Descriptor | null = null;
   /** The inodes of the directory and its lock file. Both stay open, so the numbers cannot be reused. */
@@ -44,7 +47,10 @@ export class PinnedDirectory implements FileSystem {
     if ((await inodeAt(link).catch(() => null)) === inode) this.#root = link;
   }
 
-  /** Resolves with an error if the path has ever led elsewhere. Rejects if the disk cannot tell. */
+  /**
+   * Resolves with an error if the data directory or its lock file was ever found missing or replaced; otherwise with
+   * null. Rejects if `stat` fails.
+   */
   async check(): Promise<SynodError | null> {
     for (const [path, inode] of this.#inodes) {
       if ((await inodeAt(path)) === inode || this.#refusal !== null) continue;
@@ -67,7 +73,8 @@ export class PinnedDirectory implements FileSystem {
   async lock(path: string): Promise<() => Promise<void>> {
     await this.pin();
     const name = relative(this.#given, path);
-    // Lock by the real path, because SQLite would resolve the /proc link anyway. The next call notices a swap.
+    // Lock by the real path, because SQLite would resolve the /proc link anyway. If the directory is replaced
+    // meanwhile, the next file operation notices.
     const unlock = await this.#call(path, () => this.#disk.lock(join(this.#path, name)));
     if (name !== LOCK_FILE) return unlock;
     try {

@@ -31,7 +31,10 @@ export interface RecoveredWal {
   readonly unopened: readonly number[];
   /** The position up to which the WAL is known to be synced. */
   readonly synced: WalPosition;
-  /** The records after `synced`. They are valid, and the next segment begins with them. */
+  /**
+   * The valid records after `synced`. They may not be durable, so they are written again at the start of the next
+   * segment.
+   */
   readonly carried: readonly WalRecord[];
   /** The sequence number of the batch that rewrites `carried`, and the number of its first record. */
   readonly nextSequence: number;
@@ -56,12 +59,13 @@ interface OpenedSegment {
   readonly follows: WalPosition;
 }
 
-/** All segments are read into the same memory, so only the one that was read last is valid. */
+/** The state of one pass over the WAL. All segments are read into `memory`, so only the last one's bytes are valid. */
 interface WalScan extends WalDirectory {
   memory: Uint8Array;
   /**
-   * The checksums of the first read of the newest segments. Wrong zeros there would pass for a torn tail or an unopened
-   * segment, so the second read must agree. It is undefined without the lock, because a member may then be writing.
+   * The checksums of the newest segments when they were first read. The second read must match, because a faulty read
+   * that returns zeros would pass for a torn write or an unused segment. Undefined if the directory is not locked,
+   * because a member may then be writing.
    */
   readonly checksums: Map<number, number> | undefined;
 }
@@ -222,7 +226,10 @@ function checkSize({ file, fileBytes, header }: OpenedSegment): void {
     throw corrupt(file, 0, `the newest segment has ${fileBytes} bytes, not ${header.sizeBytes}`);
 }
 
-/** A WAL that has lost its end looks like a shorter WAL. Only the sync watermark shows the difference. */
+/**
+ * Throws if the WAL ends before `watermark`, the last batch that the progress file records as synced. Nothing in the
+ * WAL itself shows that its end was lost.
+ */
 function checkWatermark({ file }: OpenedSegment, tail: ScannedBatch, watermark: number): void {
   if (tail.sequence < watermark)
     throw corrupt(file, tail.end, `the WAL ends with batch ${tail.sequence}, but batch ${watermark} was synced`);

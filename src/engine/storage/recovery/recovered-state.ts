@@ -10,7 +10,7 @@ import type { ScannedBatch } from "./segment-scan.ts";
  */
 export class RecoveredStateBuilder {
   readonly summary = new WalSummary();
-  /** The WAL from the first entry above the snapshot on. */
+  /** The size of the WAL from the first entry that the snapshot does not cover. */
   readonly aboveSnapshot = { bytes: 0, records: 0 };
   readonly #snapshot: SnapshotHandle | null;
   readonly #entries = new Map<number, RecoveredEntry>();

@@ -29,7 +29,8 @@ export async function salvageWal(wal: WalDirectory): Promise<SalvagedWal> {
   for (const segment of segmentNumbers(await wal.fileSystem.list(wal.directory).catch(orElse([]))).toReversed()) {
     const bytes = await withSegment(wal, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
     const index = new SegmentIndex(segment);
-    // A batch that was written again replaces its earlier attempt, which may have had other records.
+    // Skip the batches whose sequence numbers a newer segment repeats. They are earlier attempts, which may have had
+    // other records.
     const replacedFrom = firstSequence;
     for (const { sequence, header, ...batch } of validBatches(bytes, wal.memberId, segment)) {
       if (sequence >= replacedFrom) break;

@@ -3,7 +3,10 @@ import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../wal/sector.ts";
 
 /** A sector with at most this many bits set counts as blank, with bit rot. A batch's magic number alone has more. */
 const MAX_DECAYED_BITS = 8;
-/** A misdirected write covers a page. So noise this close to the WAL's end may have replaced the WAL's last batches. */
+/**
+ * Garbage within this distance of the WAL's end counts as corruption, because a misdirected write covers a page, and
+ * may have replaced the last batches.
+ */
 const PAGE_BYTES = 4096;
 
 /** The batch that a crash may have interrupted. */

@@ -110,7 +110,10 @@ export function readBatch(segment: Uint8Array, place: BatchPlace, offset = place
   }
 }
 
-/** For an empty buffer, the zlib of Node.js 22 and 24 can return 0 instead of the seed. */
+/**
+ * The CRC-32 of a payload. An empty one is a special case, because the zlib of Node.js 22 and 24 can return 0 for it
+ * instead of the seed.
+ */
 function checksumOf(payload: Uint8Array, seed: number): number {
   return payload.length === 0 ? seed : crc32(payload, seed);
 }

@@ -70,7 +70,7 @@ export function readRecord(reader: ByteReader): WalRecord {
 
 /** Reads the `count` records that fill the rest of a batch. Throws `DecodeError`. */
 export function readRecords(reader: ByteReader, count: number): WalRecord[] {
-  // A record has at least one byte.
+  // Reject an impossible count: each record takes at least one byte.
   if (count > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
   const records: WalRecord[] = [];
   for (let index = 0; index < count; index++) records.push(readRecord(reader));

@@ -75,7 +75,7 @@ export function unpackSectors(segment: Uint8Array, offset: number, count: number
 /** The tag of the sector at `offset`, which must be inside `segment`. */
 export function sectorTag(segment: Uint8Array, offset: number): number {
   const at = offset + SECTOR_PAYLOAD_BYTES;
-  // A restart reads the tag of each sector. Creating a DataView would take longer than reading four bytes.
+  // Read the little-endian u32 by hand. A restart does this for every sector, and creating a DataView would be slower.
   return (
     ((segment[at] as number) |
       ((segment[at + 1] as number) << 8) |

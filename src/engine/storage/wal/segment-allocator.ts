@@ -159,7 +159,7 @@ export class SegmentAllocator {
     return done;
   }
 
-  /** Null when the allocation failed. `take` then tries again, and throws if that fails too. */
+  /** Preallocates the next segment. Returns null on failure; `take` then tries again, and throws if that fails too. */
   async #allocateNext(segment: number): Promise<BlankSegment | null> {
     if (this.#closed) return null;
     try {
@@ -229,7 +229,8 @@ export class SegmentAllocator {
     const { timers } = this.#options;
     let syncMs = 0;
     for (let at = 0; at < sizeBytes; at += ZERO_STEP_BYTES) {
-      // A stop on a slow disk must not wait for the whole file. The next start allocates it again.
+      // Give up if the WAL was closed and the disk is slow, so that a shutdown does not wait. The next start allocates
+      // the segment again.
       if (this.#closed && syncMs >= SLOW_SYNC_MS) throw new Error("The WAL is closed.");
       const end = Math.min(at + ZERO_STEP_BYTES, sizeBytes);
       await file.write(ZEROS.subarray(0, end - at), at);

@@ -3,7 +3,9 @@ import { bound } from "../../../base/codec/bound.ts";
 import type { WalRecord } from "../../../paxos/records.ts";
 import { entrySlot } from "./wal-summary.ts";
 
-/** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
+/**
+ * A `SlotRun` stops growing at this size, because it is always read from disk as a whole. A single batch can be larger.
+ */
 const RUN_BYTES = bound("runBytes", 256 * 1024, 512);
 
 /** Entries that were written one after the other, for consecutive slots. */
@@ -70,7 +72,7 @@ export class SegmentIndex {
     }
   }
 
-  /** A later segment repeats the entries above `slot`. */
+  /** Records that this segment is needed only up to `slot`, because a later segment repeats the entries above it. */
   repeatedAbove(slot: number): void {
     this.#highestSlot = Math.min(this.#highestSlot, slot);
   }

@@ -55,7 +55,7 @@ type BatchRecords = EncodedRecords & { readonly repeatsAbove?: Slot };
 
 interface PendingRepeat {
   readonly batch: BatchRecords;
-  /** The batch follows the record with this number. */
+  /** `batch` is written once the record with this number is durable. */
   readonly after: number;
   readonly done: PromiseWithResolvers<void>;
 }
@@ -155,7 +155,7 @@ export class WalWriter {
     const batch = encodeRecords(carried, new ByteWriter());
     await this.#openSegment(batch);
     this.#advance(batch);
-    // A file that cannot be shortened only wastes space.
+    // Free the unused ends of older segments. Ignore a failure, which only wastes space.
     await this.#options.segments.trim().catch(() => {});
     this.#scheduleEndMarker(carried.length > 0);
   }

@@ -8,7 +8,9 @@ import type { StoreState } from "../../store-state.ts";
 import { WatchHub } from "./watch-hub.ts";
 
 export interface WatchOptions {
-  /** Defers the work of watches, which takes turns with that of clients. Default: the clock's `defer`. */
+  /**
+   * Schedules the work of watches for later, so that it alternates with client requests. Default: the clock's `defer`.
+   */
   readonly deferWatches?: (task: () => void) => void;
   /** The member ended a watch with this error code. */
   readonly watchEnded?: (code: string) => void;

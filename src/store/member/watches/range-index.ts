@@ -95,7 +95,7 @@ function join<T>(left: Node<T> | null, right: Node<T> | null): Node<T> | null {
 function without<T>(node: Node<T> | null, gone: Node<T>): Node<T> | null {
   if (node === null) return null;
   if (node === gone) return join(node.left, node.right);
-  // `add` puts a range before the others of its start.
+  // Among ranges with equal starts, newer ones are on the left, because that is where `add` inserts them.
   if ((compare(gone.start, node.start) || node.serial - gone.serial) < 0) node.left = without(node.left, gone);
   else node.right = without(node.right, gone);
   return updated(node);
@@ -111,7 +111,7 @@ function laterEnd<T>(end: Uint8Array | null, below: Node<T> | null): Uint8Array 
   return below.lastEnd === null || compare(below.lastEnd, end) > 0 ? below.lastEnd : end;
 }
 
-/** Node compares long keys much faster than a loop does, but calling it costs more than a short loop. */
+/** Compares two keys. `Buffer.compare` is much faster for long keys, but calling it costs more than a short loop. */
 function compare(left: Uint8Array, right: Uint8Array): number {
   return Math.min(left.length, right.length) > 64 ? Buffer.compare(left, right) : compareKeys(left, right);
 }

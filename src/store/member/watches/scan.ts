@@ -31,7 +31,10 @@ export class Watcher {
   position: HistoryPosition;
   /** The last position that the reader was sent. */
   told: HistoryPosition;
-  /** Both are null while the watcher is paused, or waits for a scan to reach its position. */
+  /**
+   * The scan and the group that serve this watcher. Both are null while it is paused, or waits for a scan to reach its
+   * position.
+   */
   scan: Scan | null = null;
   group: Group | null = null;
   /** When the watcher was first found paused, since its reader was last ready. */
@@ -175,12 +178,15 @@ export class Scan {
     return true;
   }
 
-  /** Starts to serve a watcher whose position is reached, unless its group must be sent its changes first. */
+  /**
+   * Adds a waiting watcher to the group for its key range. If the group has unsent changes, starts sending those
+   * instead.
+   */
   #admit(watcher: Watcher): void {
     const { start, end, only } = watcher.query;
     const name = `${only ?? ""}/${start.length}/${end.length}/${packed(start)}${packed(end)}`;
     const group = this.#groups.get(name) ?? this.#addGroup({ name, start, end, only });
-    // The new watcher has already received these changes.
+    // Send the group's pending changes before the watcher joins, because they lie before the watcher's position.
     if (group.changes.length > 0) return void (this.#sending = this.#send([group]));
     this.#waiting.delete(watcher);
     group.watchers.add(watcher);

@@ -22,7 +22,10 @@ const LIVE_BUDGET_MS = 3;
 const HISTORY_BUDGET_MS = 1;
 /** How long one scan of the history may run while watchers further behind are waiting. */
 const SCAN_SHARE_MS = 50;
-/** If more watchers than this wait, a scan begins early enough for all of them, instead of one scan for each. */
+/**
+ * If more watchers than this are behind, one scan of the history starts at the earliest of their positions and serves
+ * them all, instead of one scan for each.
+ */
 const CROWD = bound("watcherCrowd", 16);
 /**
  * How often idle watchers get a progress notification. Each needs its own message, which costs far more than the change
@@ -52,7 +55,7 @@ export class WatchHub {
   #live: Scan;
   #history: Scan | null = null;
   #historyUntilMs = 0;
-  /** Whether the last scan of the history had to make way for others. */
+  /** Whether the last scan of the history was stopped after `SCAN_SHARE_MS`, because other watchers were waiting. */
   #wasCutShort = false;
   /** The watchers that wait for the live scan, and those that wait for a scan of the history. */
   #ahead = new WaitingWatchers<Watcher>();
@@ -87,7 +90,10 @@ export class WatchHub {
     return this.#live.position.revision;
   }
 
-  /** The oldest revision that a watcher needs, unless it is stuck or overtaken. `Infinity` if there is none. */
+  /**
+   * The oldest revision that any watcher still needs; `Infinity` if there is none. Ignores watchers that were paused
+   * for `STUCK_MS`, or whose history is already freed.
+   */
   neededRevision(): number {
     const nowMs = this.#deps.nowMs();
     const { heldRevision } = this.#deps.source();
@@ -132,7 +138,8 @@ export class WatchHub {
     const nowMs = this.#deps.nowMs();
     this.#ages.note(this.#deps.source().revision, nowMs);
     if (nowMs < this.#progressAtMs) return;
-    // This also admits watchers that have just caught up.
+    // Deliver pending changes before reporting progress. That also adds watchers that have just caught up to the live
+    // scan.
     this.changed();
     if (this.#live.position.skip > 0) return;
     this.#progressAtMs = nowMs + progressIntervalMs(this.#watchers.size);
@@ -203,7 +210,10 @@ export class WatchHub {
     for (const watcher of scan.release()) yield this.#place(watcher);
   }
 
-  /** `watchers` differs from `#watchers` if the watcher began before a call of `endAll`. */
+  /**
+   * Removes a watcher from its scan, the waiting lists and `watchers`. That set is no longer `#watchers` if `endAll`
+   * was called since the watch began.
+   */
   #remove(watcher: Watcher, watchers: Set<Watcher>): void {
     watchers.delete(watcher);
     this.#ahead.delete(watcher);
@@ -217,13 +227,16 @@ export class WatchHub {
     watcher.reader.ended(error);
   }
 
-  /** History was freed before the live scan read it. Watchers that have missed nothing continue. */
+  /**
+   * Restarts the scan of new changes at `head`, because history was freed before it was read. Watchers that have missed
+   * nothing continue.
+   */
   #restart(head: HistoryPosition): void {
     this.#chores.push(this.#placePassed(), this.#placeEach(this.#live));
     this.#live = this.#startScan(head, this.#ahead);
   }
 
-  /** Moves the watchers that wait for a position which the live scan has skipped. */
+  /** Reassigns the waiting watchers whose positions the live scan jumped over in `#restart`. */
   *#placePassed(): Generator<void, void, undefined> {
     for (let first = this.#ahead.first(); first !== undefined; first = this.#ahead.first()) {
       if (!isBefore(first.position, this.#live.position)) return;
