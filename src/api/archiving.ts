@@ -29,7 +29,7 @@ export interface LogPage {
   readonly askedMs: number;
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
-  /** The end that was last reported for each archive. */
+  /** For each archive, the last slot that its archiver has reported as stored. */
   readonly watermarks: readonly { readonly name: string; readonly timelineNumber: number; readonly slot: number }[];
   /** A digest of the access rules, which changes when they do. */
   readonly rules: string;
@@ -49,7 +49,7 @@ export interface ArchiveReport {
   readonly askTime?: boolean;
 }
 
-/** Both calls need a quorum, and reject with the same errors as a read or a write. */
+/** What a member offers to an archiver. Both calls need a quorum, and reject with the errors of a read or a write. */
 export interface Archiving {
   readLog(after: Position | null): Promise<LogPage>;
   /**
@@ -59,7 +59,9 @@ export interface Archiving {
   report(report: ArchiveReport | null): Promise<{ readonly leaderMs: number }>;
 }
 
-/** What to tell a person while an archive reports `choose`. */
+/**
+ * The advice for the archive state `choose`: a person must decide whether restores should give this cluster's state.
+ */
 export function chooseAdvice(command: string): string {
   const cause = "The archive holds another timeline, so a restore without options would not give this cluster's state.";
   return `${cause} Only if restores should give this cluster, and it is no drill, run: ${command}`;

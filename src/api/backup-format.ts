@@ -23,7 +23,7 @@ export interface BackupFacts {
   readonly origin: Origin;
   /** The last slot that the state has applied. */
   readonly slot: number;
-  /** The name of the member that wrote it. */
+  /** The name of the member that wrote the backup. */
   readonly member: string;
   /** The revision of the newest change in the backup. */
   readonly revision: number;
@@ -35,7 +35,7 @@ export interface BackupFacts {
   readonly loggedAtMs: number;
   /** When the backup was taken according to the clock of `member`, in ISO 8601. */
   readonly takenAt: string;
-  /** The release of synod that wrote it. */
+  /** The release of synod that wrote the backup. */
   readonly release: string;
   /** The access rules of the cluster, as in access.json. Absent if it had none. */
   readonly rules?: readonly unknown[] | undefined;

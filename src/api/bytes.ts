@@ -15,7 +15,7 @@ import { keyFromText } from "../store/key.ts";
 import { ALL_KEYS, compareKeys, type KeyRange, keysWithPrefix, oneKey, TO_THE_END } from "../store/key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../store/limits.ts";
 
-/** Text is encoded as UTF-8. */
+/** A key or a value. A string is encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
 /**

@@ -36,7 +36,7 @@ export function writeQuery(writer: ByteWriter, query: Query): void {
   }
 }
 
-/** Throws `DecodeError`. */
+/** Decodes a query. Throws `DecodeError`. */
 export function readQuery(reader: ByteReader): Query {
   const kind = reader.u8();
   switch (kind) {
@@ -75,7 +75,7 @@ export function writeQueryResult(writer: ByteWriter, result: QueryResult): void 
   }
 }
 
-/** Keys and values are views. Throws `DecodeError`. */
+/** Decodes a query's result. Keys and values are views into the message. Throws `DecodeError`. */
 export function readQueryResult(reader: ByteReader): QueryResult {
   const kind = reader.u8();
   switch (kind) {

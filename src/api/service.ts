@@ -72,7 +72,7 @@ export interface LeaderInfo {
 /** See src/api/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
-  /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */
+  /** The backup's keys and leases, for export in other formats. Call `checkMemory` periodically while you read them. */
   readonly keyspace: FrozenKeyspace;
   /**
    * Throws `SYNOD_ERR_BUSY` if the member needs to reclaim the memory that this state holds, and `SYNOD_ERR_FORBIDDEN`
@@ -103,7 +103,7 @@ export interface Service {
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;
 
   /**
-   * The read runs in the time slices of `job`. A read for a client must name one; others share the member's own task
+   * Runs a query in the time slices of `job`. A client's read must pass a job; other reads share the member's own task
    * queue.
    */
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void;

@@ -37,7 +37,7 @@ import { leaseId, ttl } from "./numbers.ts";
 import { type CheckedSelection, type Selection, SELECTION } from "./selection.ts";
 import type { LeaseId } from "./types.ts";
 
-/** A plain operand means "equal to". */
+/** A comparison in a transaction's condition, such as `{ greater: 5 }`. A plain operand means "equal to". */
 export type Test<T> = T | { readonly not: T } | { readonly greater: T } | { readonly less: T };
 
 /**
@@ -94,7 +94,7 @@ export interface Notation {
   readonly operand?: Check<Uint8Array>;
 }
 
-/** A checked request. `guardTransaction` joins the two parts. */
+/** A validated transaction and its lock guard. `guardTransaction` combines them into one transaction. */
 export interface CheckedTransaction {
   readonly transaction: Transaction;
   readonly guard: LockGuard | null;

@@ -30,7 +30,7 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "../store/watch-ty
  */
 
 const AT_POSITION = 1;
-/** The flags 2 and 4 hold an index into this list. */
+/** The filters of a watch. In a watch request, the flag bits 2 and 4 hold an index into this list. */
 const FILTERS = [undefined, "puts", "deletes", "leased"] as const;
 const WITHOUT_PREVIOUS = 8;
 
@@ -82,7 +82,7 @@ export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch,
   }
 }
 
-/** Keys and values are views into the message. */
+/** Decodes a batch of watch events. Keys and values are views into the message. */
 export function readChanges(reader: ByteReader): ChangeBatch {
   const next = readPosition(reader);
   const count = reader.count(MINIMUM_CHANGE_BYTES);

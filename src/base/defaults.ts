@@ -13,8 +13,8 @@ export const DEFAULT_DEV_DIRECTORY = ".synod/dev";
 
 export const DEFAULT_HEARTBEAT_MS = 80;
 /**
- * A lower bound. paxos/measured-timeouts.ts raises it on slow links, and engine/member/request-timeouts.ts has a
- * member's other timeouts.
+ * The election timeout's lower bound. paxos/measured-timeouts.ts raises it on slow links, and
+ * engine/member/request-timeouts.ts has a member's other timeouts.
  */
 export const DEFAULT_ELECTION_TIMEOUT_MS = 400;
 

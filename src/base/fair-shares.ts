@@ -1,4 +1,7 @@
-/** A flow that is alone gets four fifths of a pool. The next one gets four fifths of the rest. */
+/**
+ * A flow (a client, as the unit of fairness) may hold this many times what is still free in a shared pool. So a flow
+ * that is alone gets four fifths of the pool, and the next one gets four fifths of the rest.
+ */
 const HELD_PER_FREE = 4;
 const ADDRESS = "address:";
 

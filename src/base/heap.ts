@@ -11,7 +11,7 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** Infinity if the heap is empty. */
+  /** The rank of the first item; Infinity if the heap is empty. */
   get lowestRank(): number {
     return this.#rankAt(0);
   }

@@ -20,11 +20,11 @@ export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
 
 type Listener = (limit: LimitName) => void;
 
-// Global, so that code that enforces a limit needs no logger or metrics. `LimitReports` works out which member reached
-// the limit.
+// The listeners of `onLimitReached`. They are global, so that code that enforces a limit needs no logger or metrics.
+// `LimitReports` works out which member reached the limit.
 const listeners = new Set<Listener>();
 
-/** Returns the function that ends the subscription. */
+/** Calls `listener` whenever a limit is reached. Returns a function that unsubscribes. */
 export function onLimitReached(listener: Listener): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);

@@ -66,7 +66,7 @@ const REQUEST = {
   messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
   rangeLimit: count(10_000, "The limit of a page, except on the etcd port", "SYNOD_ERR_BAD_REQUEST"),
   headers: count(256, "Headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
-  // A URL can have two keys, and each of their bytes can take three characters.
+  // Large enough for a URL with two keys of the maximum size, in which every byte is percent-encoded.
   headBytes: bytes(64 * KIB, "The URL and headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
   transactionBodyBytes: bytes(4 * MIB, "The JSON body of a transaction", "The request is refused."),
   messageBytes: bytes(2 * MIB, "A WebSocket message", "The connection is closed."),
@@ -99,7 +99,7 @@ const MEMBER = {
   exports: count(2, "Snapshots and hashes on the etcd port", "The etcd port says: too many requests."),
 };
 
-/** The limits of a user's machine. The first three decide results, as those of the state do. */
+/** The limits of a user's state machine. The first three affect command results, so all members must agree on them. */
 const MACHINE = {
   // Just under 1 MiB, so that a result and its header fit into the 1 MiB that a session keeps for one result.
   dataBytes: bytes(1_000 * KIB, "A command, its result, or the initial state", "The value is refused."),
@@ -117,7 +117,7 @@ export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER, ...MACHINE } satisfies 
 
 /** The most voters in a cluster, and also the most learners. */
 export const MAX_MEMBERS = 9;
-/** The connections to one member, unless it may open fewer files. */
+/** The most connections that one member accepts, unless its limit on open files is lower. */
 export const MAX_CONNECTIONS = 10_000;
 export const MIN_TTL_MS = SECOND;
 export const MAX_TTL_MS = LIMITS.ttlMs.value;

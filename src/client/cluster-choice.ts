@@ -5,10 +5,14 @@ export interface Greeting {
   readonly isReady: boolean;
 }
 
-/** A client looks for its own cluster for this long before it moves. An ordinary election takes less. */
+/**
+ * How long a client keeps looking for its own cluster before it switches to another one that its endpoints lead to. An
+ * ordinary election takes less.
+ */
 const PATIENCE_MS = 3_000;
 /**
- * Attempts beyond one for each endpoint, because one endpoint, such as a load balancer, can lead to several members.
+ * After meeting a ready member of another cluster, the client passes over unready members for one attempt per endpoint,
+ * plus this many. The margin is for endpoints that lead to several members, such as a load balancer.
  */
 const EXTRA_ATTEMPTS = 3;
 
@@ -22,8 +26,8 @@ export class ClusterChoice {
   #id: string | null = null;
   #attempts = 0;
   /**
-   * An offer is an attempt to connect that met a ready member of another cluster. This has the numbers of the first and
-   * the last offer since the client last chose a member, and the time of the first.
+   * The attempts to connect that met a ready member of another cluster, since the client last chose a member: the
+   * numbers of the first and the last such attempt, and the time of the first.
    */
   #offers: { readonly first: number; readonly last: number; readonly sinceMs: number } | null = null;
 
@@ -31,7 +35,7 @@ export class ClusterChoice {
     this.#endpoints = endpoints;
   }
 
-  /** Null until the client has met a cluster. */
+  /** The id of the cluster that the client uses. Null until it has met one. */
   get id(): string | null {
     return this.#id;
   }
@@ -46,7 +50,7 @@ export class ClusterChoice {
    * Otherwise the last member of a lost cluster would keep its clients forever.
    */
   takes({ cluster, isReady }: Greeting): boolean {
-    // This also refuses a member that has no cluster yet, because an idle client would not hear which one it joins.
+    // Refuse members of other clusters, and those without one: an idle client would not learn which cluster they join.
     if (this.#id !== null && cluster !== this.#id) return false;
     const hasOffer = this.#offers !== null && this.#attempts - this.#offers.last < this.#endpoints + EXTRA_ATTEMPTS;
     if (hasOffer && !isReady) return false;
@@ -57,7 +61,7 @@ export class ClusterChoice {
   /** Whether to move to the cluster of a member that has refused the handshake. */
   movesTo({ cluster, isReady }: Greeting, nowMs: number): boolean {
     if (!isReady) return false;
-    // The wait counts from the first offer, because until then the client itself may have been cut off.
+    // Count the wait from the first contact with the other cluster. Before that, the client may have been offline.
     const { first, sinceMs } = this.#offers ?? { first: this.#attempts, sinceMs: nowMs };
     this.#offers = { first, last: this.#attempts, sinceMs };
     if (this.#attempts - first < this.#endpoints || nowMs - sinceMs < PATIENCE_MS) return false;

@@ -31,11 +31,14 @@ import type { ChangeBatch, HistoryPosition } from "../store/watch-types.ts";
 /** A batch of this size is sent at once, not at the end of the event loop turn. */
 const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
-/** A member closes the connection at a larger message. The op, the id and the length take 9 bytes of it. */
+/** The largest command that fits into one message, after 9 bytes for the op, the request id and the length. */
 const MAX_COMMAND_BYTES = MAX_MESSAGE_BYTES - 9;
 /** The timeout for TCP, TLS and the WebSocket upgrade, which take three round trips and no disk sync. */
 export const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
-/** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
+/**
+ * How many calls of `probe` a ping may stay unanswered for. With a single long interval instead, detecting a silent
+ * member could take twice as long.
+ */
 export const PROBES_PER_PING = 5;
 /**
  * The map of pending requests is copied now and then, to spare the garbage collector (see `LinkedQueue`). Between two
@@ -79,7 +82,7 @@ export interface ConnectionEvents {
 
 export interface ConnectionOptions {
   readonly handshakeTimeoutMs?: number;
-  /** A member of any other cluster refuses the connection. */
+  /** The id of the cluster that the client expects. A member of any other cluster refuses the connection. */
   readonly cluster?: string | null;
   /** Default: the directory in the environment variable SYNOD_CREDENTIALS. */
   readonly credentials?: Credentials | false | undefined;
@@ -154,7 +157,9 @@ export class ClientConnection {
     return this.#denial;
   }
 
-  /** Also known if the member refused the connection because it belongs to another cluster. */
+  /**
+   * The member's cluster and readiness, from the handshake. Also set if it refused us as clients of another cluster.
+   */
   get greeting(): Greeting {
     return this.#greeting;
   }
@@ -173,7 +178,7 @@ export class ClientConnection {
     return this.#outstandingBytes;
   }
 
-  /** `command` is encoded by src/store/commands.ts. It is copied. */
+  /** Sends a write. `command` is encoded by src/store/commands.ts, and is copied. */
   write(command: Uint8Array, done: WriteCallback): void {
     const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);
@@ -258,11 +263,12 @@ export class ClientConnection {
   cut(reason: string): void {
     this.#reason = reason;
     if (this.#socket.readyState === WebSocket.CONNECTING) {
-      // `ws` would report its own reason, through `process.nextTick`, which Jest's fake timers hold back.
+      // Report the close ourselves. `ws` would give its own reason, through `process.nextTick`, which Jest's fake
+      // timers hold back.
       this.#socket.removeAllListeners("error").on("error", () => {});
       systemClock.defer(() => this.#ended(NORMAL, ""));
     }
-    // A reply that has arrived already may come from a cluster that the client has just left.
+    // Drop any replies that are still buffered, because they may come from a cluster that the client has just left.
     this.#socket.removeAllListeners("message").terminate();
   }
 
@@ -284,7 +290,7 @@ export class ClientConnection {
     const id = this.#nextId();
     this.#sinceCopy += 1;
     if (this.#sinceCopy > this.#pending.size + REQUESTS_PER_COPY) {
-      // A copy ends the chain of the map's old tables. `LinkedQueue` says why that chain is costly.
+      // Copy the map, so that V8 can collect its old hash tables cheaply. `LinkedQueue` explains the problem.
       this.#pending = new Map(this.#pending);
       this.#sinceCopy = 0;
     }

@@ -7,9 +7,9 @@ import type { Credentials } from "../security/credentials/credentials.ts";
 import { backOffMs, nextLimitMs } from "../base/time/back-off.ts";
 import { connectLimitMs } from "./connect-timeouts.ts";
 
-/** The pause after a connection has failed. If all endpoints are slow, it grows with their limits. */
+/** The pause after a connection has failed. If all endpoints are slow, it grows with their connect timeouts. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };
-/** How long a member may stay silent after a ping. That takes one round trip, so a slow handshake raises the limit. */
+/** How long a member may stay silent after a ping. A slow handshake shows a slow link, and raises this timeout. */
 const SILENCE = { firstMs: 1_000, mostMs: 4_000 };
 export const PROBE_INTERVAL_MS = SILENCE.firstMs / PROBES_PER_PING;
 /**
@@ -18,8 +18,8 @@ export const PROBE_INTERVAL_MS = SILENCE.firstMs / PROBES_PER_PING;
  */
 const HEDGE_AFTER_MS = 250;
 /**
- * Tolerate a few extra denials: one member may have a wrong clock or stale rules, and one endpoint can front several
- * members.
+ * How many extra access denials to tolerate before reporting one: one member may have a wrong clock or stale rules, and
+ * one endpoint can front several members.
  */
 const EXTRA_DENIALS = 3;
 /** A caller that has waited this long for a connection gets a warning. */
@@ -51,7 +51,7 @@ export class Connector {
   readonly #all = new Set<ClientConnection>();
   readonly #owner: ConnectorOwner;
   readonly #cluster: ClusterChoice;
-  /** The other cluster that the last warning was about. */
+  /** The id of the foreign cluster that the client last warned about meeting at its endpoints. */
   #otherCluster: string | null = null;
   /** The number of denials since the last connection opened. */
   #denials = 0;
@@ -153,7 +153,7 @@ export class Connector {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
   }
 
-  /** Calls keep using the old connection until a new one is open, so they do not wait for its handshakes. */
+  /** Starts to open a replacement for `connection`. Calls keep using the old connection until the new one is open. */
   #replace(connection: ClientConnection): void {
     if (connection === this.#chosen && !this.#closed) this.#connect();
   }

@@ -39,7 +39,7 @@ export class Events {
     return () => void this.#listeners[name].delete(listener);
   }
 
-  /** A listener may throw or close the client, so it never runs in the middle of the client's own work. */
+  /** Calls the listeners asynchronously, because one may throw or close the client in the middle of its own work. */
   emit<Name extends keyof ClientEvents>(name: Name, event: ClientEvents[Name]): void {
     for (const listener of this.#listeners[name]) soon(() => listener(event));
   }

@@ -36,7 +36,7 @@ export class LinkedQueue<T extends object> {
     return this.#ahead.next.item ?? this.#others.next.item;
   }
 
-  /** Items that go ahead come before all others. Each group keeps its order of arrival. */
+  /** Adds an item at the end or, with `goesAhead`, before all ordinary items. Each kind keeps its order of arrival. */
   add(item: T, goesAhead = false): Place {
     const link = new Link<T | null>(item);
     link.next = goesAhead ? this.#ahead : this.#others;

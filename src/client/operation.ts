@@ -47,7 +47,7 @@ export class Operation {
   #lastError: SynodError | null = null;
   /** Number of failed attempts. */
   failures = 0;
-  /** Whether it goes ahead of the operations that wait for their first turn. */
+  /** Whether this operation overtakes the ordinary ones in the client's queues. */
   goesAhead = false;
   /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
@@ -192,7 +192,7 @@ export class Operation {
 
   #encode(retry: RetryToken): void {
     if (this.work.op !== "write") return;
-    // A later attempt takes its body from the first one, because the caller's bytes can change.
+    // Build a retry from the command already encoded, because the caller may have changed its byte arrays since.
     const command = this.#command === null ? { retry, ...this.work.write } : { ...decodeCommand(this.#command), retry };
     this.#command = encodeCommand(command as Command);
   }

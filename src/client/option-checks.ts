@@ -52,7 +52,7 @@ import { keyBytes } from "./values/key-text.ts";
 // The options of each method of `SynodClient`. Plain JavaScript can pass anything, and the compiler does not see an
 // extra field in an object that was built elsewhere.
 
-/** Any other value, such as the string "5s", would make the timer fire immediately. */
+/** Checks a duration in milliseconds. Unchecked, a value such as "5s" would make a timer fire immediately. */
 const milliseconds = optional(
   matching<number>("a number of milliseconds, 0 or more", (value) => typeof value === "number" && value >= 0),
 );
@@ -94,7 +94,7 @@ export const tracer = optional(
 );
 
 export const client = object<ClientOptions>({
-  // Not optional: with `undefined`, the client would reach whichever cluster the environment names.
+  // Refuse an explicit `undefined`, which would silently connect to whichever cluster the environment names.
   endpoints: listOf(text),
   credentials: optional(credentials),
   timeoutMs: milliseconds,
@@ -168,7 +168,7 @@ export const range = unless(
     limit: optional(integerFrom(1, MAX_RANGE_LIMIT)),
     after: optional(keyBytes),
   }),
-  // In another order, the next page does not begin after the last key. Keys would be skipped or repeated.
+  // Allow `after` only in ascending key order. In any other order, paging by key would skip or repeat keys.
   ({ after, order }) =>
     after !== undefined &&
     order !== undefined &&

@@ -37,7 +37,7 @@ export interface CloseOptions {
   readonly timeoutMs?: number;
 }
 
-/** Every call takes a signal. */
+/** The abort signal that every call accepts among its options. */
 export interface SignalOption {
   /**
    * Ends the call, which rejects with the signal's reason. A write that was already sent rejects with
@@ -58,7 +58,7 @@ export interface OwnKeysOption {
   readonly ownKeys?: boolean;
 }
 
-/** Leave out what you do not need. `undefined` is refused, because an unset variable must not drop a condition. */
+/** The options of a write. `undefined` is refused, because an unset variable must not silently drop a condition. */
 export interface WriteOptions extends CallOptions, OwnKeysOption {
   /**
    * Write only if the key's `modRevision` equals this value; 0 means that the key must not exist. Otherwise throws
@@ -74,7 +74,7 @@ export interface WriteOptions extends CallOptions, OwnKeysOption {
   readonly idempotencyKey?: string;
 }
 
-/** Without `ttlMs` or `lease`, a put makes the key permanent. */
+/** The options of `put`. Without `ttlMs` or `lease`, the key becomes permanent. */
 export interface PutOptions extends WriteOptions {
   /** Deletes the key after this time, from 1 second to 30 days. Each put starts the time again. */
   readonly ttlMs?: number;
@@ -82,7 +82,7 @@ export interface PutOptions extends WriteOptions {
   readonly lease?: string;
 }
 
-/** Without `ttlMs`, the key keeps its lease or TTL. */
+/** The options of `update`. Without `ttlMs`, the key keeps its lease or TTL. */
 export interface UpdateOptions extends CallOptions {
   /**
    * Deletes the key after this time, from 1 second to 30 days. A key that already has a TTL or a lease keeps it, so a
@@ -115,7 +115,7 @@ export interface RangeOptions extends ReadOptions, Selection, OwnKeysOption {
   readonly after?: Bytes;
 }
 
-/** When the signal is aborted, the loop over the watch finishes without an error. */
+/** The options of `watch`. When the signal is aborted, the loop over the watch finishes without an error. */
 export interface WatchOptions extends SignalOption, OwnKeysOption {
   /**
    * Begin with a put for each key that exists, in key order. If the watch falls behind a compaction, it yields all keys
@@ -136,7 +136,10 @@ export interface LeaseOptions extends SignalOption {
   readonly renewWhile?: () => boolean | Promise<boolean>;
 }
 
-/** The signal ends the wait. Later it drains the function as `close` does, which keeps the lock until it returns. */
+/**
+ * The options of `whileLeading`. Aborting `signal` ends the wait for the lock. If your function already runs, it is
+ * asked to stop, as by `close`, and keeps the lock until it returns.
+ */
 export interface ElectionOptions extends LeaseOptions {
   /** Shown to others by `leader` and `synod locks`, for example an address. Default: `host[pid]`. */
   readonly value?: string;

@@ -24,7 +24,7 @@ import { LiveChanges } from "./watches/live-changes.ts";
 interface RawWriteOptions extends WriteOptions, StepOptions {
   /** The write happens only while all these locks are held. */
   readonly guards?: readonly LockGuard[];
-  /** See `Work`. */
+  /** Executing the write twice would do no harm, so it needs no retry token. */
   readonly isIdempotent?: boolean;
 }
 

@@ -17,7 +17,7 @@ export interface Scope<Value> {
   readonly format: Format<Value>;
   /** Each write happens only while all these locks are held. */
   readonly guards: readonly LockGuard[];
-  /** The functions that this client belongs to, the outermost first. */
+  /** For a client that was passed to a function under a lock: the enclosing lock holders, the outermost first. */
   readonly holders: readonly Holder[];
   /** Aborted when a drain begins. It ends the client's campaigns, and asks the functions of its locks to stop. */
   readonly ended: AbortSignal;
@@ -33,7 +33,10 @@ export function rootScope(raw: RawClient, tracer?: Tracer): Scope<string> {
   return { raw, coordination, limiter, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }
 
-/** Ends a client's watches, registrations and waits for locks. A function keeps them while it drains. */
+/**
+ * The signal that ends a client's watches, registrations and waits for locks. For the client of a function under a
+ * lock, it is aborted at the end of a drain instead of the start, so that the function can finish its work.
+ */
 export function endOfWork<V>({ holders, ended, over }: Scope<V>): AbortSignal {
   return holders.length > 0 ? over : ended;
 }

@@ -63,7 +63,7 @@ export interface HeldLocks<Value = string, Name extends string = string> extends
 
 /** The argument for the function of `sharePartitions`. Its signal is also aborted when the partition must move. */
 export interface HeldPartition<Value = string> extends HeldLock<Value> {
-  /** The name from the list. */
+  /** The partition's name, from the list given to `sharePartitions`. */
   readonly partition: string;
 }
 
@@ -71,7 +71,7 @@ export interface HeldPartition<Value = string> extends HeldLock<Value> {
 export interface Tick<Value = string> extends HeldLock<Value> {
   /** The time of the tick. It is the same in every attempt, so a job can recognize its earlier work. */
   readonly at: Date;
-  /** 1, or up to 5 if earlier attempts were interrupted. */
+  /** The number of this attempt at the tick: 1, or up to 5 if earlier attempts were interrupted. */
   readonly attempt: number;
 }
 

@@ -38,7 +38,8 @@ const CLOSE_GRACE_MS = 1000;
 /** A session that was idle for this long is replaced, because the cluster may end it and then not recognize a retry. */
 const SESSION_REST_MS = 60_000;
 /**
- * A burst of writes has ended after this pause. The pause is short, because its timer keeps a finished script alive.
+ * The idle time after which the client acknowledges the results of a burst of writes, so that the cluster can drop
+ * them. It is short, because its timer keeps a finished script alive.
  */
 const BURST_PAUSE_MS = 50;
 /**
@@ -77,7 +78,9 @@ const TROUBLE: ReadonlySet<string> = new Set([
 ]);
 /** A call that is aborted or times out counts as trouble with the cluster only if it has waited this long. */
 const UNANSWERED_MS = 100;
-/** A timeout mentions a refusal of at most this age. A refused call or watch tries again within this time. */
+/**
+ * A timeout's message names a limit that refused this client within this time. Refused calls retry sooner than that.
+ */
 const RECENT_REFUSAL_MS = 10_000;
 const QUEUED = "The call waited behind other calls of this client. Start fewer at once, or raise timeoutMs.";
 
@@ -123,7 +126,9 @@ export class Calls {
   #sessionUsedMs = 0;
   #lastBusy = { message: "", atMs: -Infinity };
   #left = new AbortController();
-  /** Whether any cluster has answered a call. Until then, the caller has learned nothing that a move could outdate. */
+  /**
+   * Whether any cluster has answered a call. If not, switching to another cluster invalidates nothing that was read.
+   */
   #wasServed = false;
   #openingSession = false;
   #cancelOpening: () => void = () => {};
@@ -283,7 +288,7 @@ export class Calls {
       clock: this.clock,
       warn: this.events.warn,
       checkRoom: () => {
-        // The member would refuse any further watches, and each refused watch would keep retrying.
+        // Enforce the member's limit on watches here, because a watch that the member refuses would keep retrying.
         if (this.#watches.size < MAX_WATCHES) return;
         const message = `This client already has ${MAX_WATCHES} watches. Watch a prefix that their keys have in common.`;
         throw new SynodError("SYNOD_ERR_BUSY", message);
@@ -379,7 +384,7 @@ export class Calls {
     }
   }
 
-  /** If the response is lost, the session was opened without this client knowing its id. It then expires on its own. */
+  /** Opens a session, which de-duplicates retried writes. If the response is lost, that session expires unused. */
   #openSession(connection: ClientConnection): void {
     if (this.#openingSession) return;
     this.#openingSession = true;
@@ -390,8 +395,8 @@ export class Calls {
         return this.#pump();
       }
       const error = errorOf(outcome) as SynodError;
-      // Some writes now go without a session: denied writes, so that each gets an error that names its key, and
-      // deletes, because a full cluster opens no session.
+      // No session was opened. If access was denied, send the writes without one, so that each gets an error that names
+      // its key. If the cluster is full, send only the deletes that way, so that they can free space.
       const writes = this.#unnumbered.toArray();
       if (isDenial(outcome)) return this.#sendUnnumbered(writes);
       const deletes = error.code === "SYNOD_ERR_NO_SPACE" ? writes.filter(({ growsState }) => !growsState) : [];
@@ -409,8 +414,8 @@ export class Calls {
   }
 
   /**
-   * Lets the cluster drop the results of a burst, unless the caller has gone on writing, which does the same. If this
-   * write is lost, the next one takes its place.
+   * Sends an empty write that acknowledges the results of a burst of writes, so that the cluster can drop them. It is
+   * not retried, because any later write acknowledges them too.
    */
   #acknowledgeBurst(): void {
     const [session, connection] = [this.#session, this.#connector.current];
@@ -420,7 +425,7 @@ export class Calls {
     connection.write(encodeCommand({ type: "transaction", transaction: EMPTY_TRANSACTION, retry }), () => this.#pump());
   }
 
-  /** Outside a session, a write is not repeated if it may have been executed. */
+  /** Sends writes without a session. They cannot be de-duplicated, so they are not retried after an unknown outcome. */
   #sendUnnumbered(writes: readonly Operation[]): void {
     for (const operation of writes) operation.waitIn(this.#waiting);
     this.#pump();
@@ -451,7 +456,7 @@ export class Calls {
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
     if (error.code === "SYNOD_ERR_NO_SPACE") {
-      // Puts that wait for space must leave the connection and the session's window to the calls that make space.
+      // The cluster is full. Give up this write's priority and sequence number, so that it does not block deletes.
       operation.goesAhead = false;
       if (operation.session !== null && !operation.isInDoubt) operation.leaveSession();
     }

@@ -4,8 +4,8 @@ import type { RetryToken } from "../store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 
 /**
- * The cluster refuses writes once a session's results and their steps reach `MAX_SESSION_WINDOW`. A refused write keeps
- * later ones unacknowledged, so it could time out. This bound leaves room for the largest transaction.
+ * The most transaction steps that a session leaves unacknowledged. The cluster refuses writes once a session's results
+ * and their steps reach `MAX_SESSION_WINDOW`, so this bound leaves room for one more transaction of the largest size.
  */
 const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMITS.totalSteps.value;
 /**
@@ -24,7 +24,8 @@ export class Session {
   /** All writes up to this one are finished. */
   #acknowledged = 0;
   /**
-   * The finished writes, and their steps, that no token has acknowledged yet. The cluster still keeps their results.
+   * The finished writes, and their steps, that no retry token has acknowledged yet. The cluster still keeps their
+   * results.
    */
   readonly #unreported = { writes: 0, steps: 0 };
 
@@ -49,7 +50,7 @@ export class Session {
     return this.isIdle && writes > 1 && writes + steps > MAX_IDLE_RESULTS;
   }
 
-  /** Resolves once the next token acknowledges all writes that have a sequence number now. */
+  /** Resolves once the next retry token acknowledges all writes that have a sequence number now. */
   async allFinished(): Promise<void> {
     const last = this.#writes.at(-1);
     if (last !== undefined) await new Promise<void>((resolve) => (last.onAcknowledged ??= []).push(resolve));
@@ -62,7 +63,7 @@ export class Session {
     return this.tokenOf(this.#acknowledged + this.#writes.length);
   }
 
-  /** The retry token of an unfinished write. It acknowledges all that it can by now. */
+  /** The retry token of an unfinished write. It also acknowledges the writes before the oldest unfinished one. */
   tokenOf(sequence: number): RetryToken & { readonly kind: "session" } {
     this.#unreported.writes = this.#unreported.steps = 0;
     return { kind: "session", session: this.id, sequence, acknowledged: this.#acknowledged };

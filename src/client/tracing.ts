@@ -66,7 +66,7 @@ export function inHeldLockSpan<T>(
   return tracer.startActiveSpan("synod.lock.held", options, (span) => endAfter(span, work, hasFailed));
 }
 
-/** Records only the type of an error. Its message can quote a stored value, as that of a schema does. */
+/** Runs `run` and ends the span. It records only an error's type, because the message can quote a stored value. */
 async function endAfter<T>(span: Span, run: () => Promise<T>, hasFailed = () => true): Promise<T> {
   try {
     return await run();

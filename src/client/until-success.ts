@@ -32,12 +32,14 @@ export async function untilSuccess<T>({ clock, signal, onRetry }: RetryOptions, 
   }
 }
 
-/** After these errors, a call reads the current state and goes on from there. They need no warning of their own. */
+/**
+ * Whether the error means that known revisions are unusable, so the caller must reread the state, without a warning.
+ */
 export function startsOver({ code }: SynodError): boolean {
   return code === "SYNOD_ERR_COMPACTED" || code === "SYNOD_ERR_OTHER_CLUSTER";
 }
 
-/** `SYNOD_ERR_FENCED` is final for one member, but another member may serve the call. */
+/** Whether a retry may fix the error. That includes `SYNOD_ERR_FENCED`, because another member may serve the call. */
 export function mayPass(error: unknown): error is SynodError {
   if (!(error instanceof SynodError)) return false;
   return error.kind.retryable || error.kind.outcomeUnknown || error.code === "SYNOD_ERR_FENCED" || startsOver(error);

@@ -23,7 +23,7 @@ export async function awaitLeader(
     const asked = await Promise.all(
       nodes().map(async ({ name, url }) => ({ name, url, status: await fetchStatus(url, STATUS_MS) })),
     );
-    // A deposed leader still claims its role for a while, with an older ballot.
+    // Take the leader with the highest ballot, because a deposed leader still claims its role for a while.
     const [leader] = asked
       .filter(({ status }) => status?.role === "leader")
       .sort((a, b) => compareBallots(b.status?.ballot ?? ZERO_BALLOT, a.status?.ballot ?? ZERO_BALLOT));

@@ -4,7 +4,7 @@ import { backOffMs } from "../base/time/back-off.ts";
 import { LogFile } from "./log-file.ts";
 import { DISK_FAILED_LINE, parseListeningLine, RESTART_BACK_OFF, RESTART_EXIT_CODES } from "../server/process/run.ts";
 
-/** How much of the output before the start is kept. */
+/** How much of a node's startup output is kept, to quote it if the start fails. */
 const MAX_STARTUP_CHARS = 16_384;
 
 export type NodeState = "running" | "stopped" | "killed" | "paused" | "crashed";
@@ -150,7 +150,7 @@ export class ChildNode {
 
   #untilListening(child: ChildProcess, timeoutMs: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    /** Gets either the line with the address, or the reason that the start failed. */
+    /** The node's startup output. It ends up with either the address that it listens on, or why the start failed. */
     let output = "";
     let url: string | undefined;
     const fail = (why: string): void =>

@@ -67,7 +67,7 @@ export class LocalCluster extends NodeProcesses {
     return this.#options.secure === true ? credentialsIn(this.#directory.keyDir) : undefined;
   }
 
-  /** Empty until the manager listens. */
+  /** The link to the web console. Empty until the HTTP server of `synod dev` listens. */
   get consoleLink(): string {
     return this.#consoleLink;
   }
@@ -122,7 +122,7 @@ export class LocalCluster extends NodeProcesses {
     }
   }
 
-  /** A node has its address before it runs. */
+  /** Describes a node. The URL comes from its assigned port, so it is known even before the node runs. */
   override node(name: string): LocalNode {
     const { pid, state } = this.child(name);
     const { port, etcdPort } = this.#settingOf(name);
@@ -249,7 +249,9 @@ export class LocalCluster extends NodeProcesses {
     }
   }
 
-  /** Called before the process starts, so that a killed manager never forgets a node. */
+  /**
+   * Adds a node to the saved settings. Call it before the process starts, so that a killed `synod dev` forgets none.
+   */
   #addNode(name: string): void {
     const { nodes, nextNumber, bootstrapped } = this.#requireSettings();
     this.#save({
@@ -327,7 +329,10 @@ export class LocalCluster extends NodeProcesses {
     this.#save({ ...settings, nodes: settings.nodes.map((node) => (node.name === name ? assigned : node)) });
   }
 
-  /** Gives a node the ports that follow from its number. If another cluster has claimed those, it gives them up. */
+  /**
+   * Gives n1 `firstPort`, n2 the next port, and so on. If another local cluster has claimed those ports, a node that
+   * used one gives it up.
+   */
   #withUsualPorts(node: DevNode): DevNode {
     const { firstPort, etcdPort } = this.#options;
     if (firstPort === undefined) return node;
@@ -345,7 +350,7 @@ export class LocalCluster extends NodeProcesses {
     });
   }
 
-  /** Makes these the nodes of the cluster: on disk, for their peers, and here. */
+  /** Adopts a new list of nodes: in dev.json, in the peers file and in memory. */
   #save(settings: DevSettings): void {
     this.#settings = settings;
     this.#directory.save(settings);

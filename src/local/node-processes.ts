@@ -26,7 +26,7 @@ export interface ProgramOptions {
 }
 
 export interface NodeProcessesOptions extends ProgramOptions {
-  /** Gets a data directory and a log for each node. */
+  /** The directory in which each node gets a data directory and a log file. */
   readonly directory: string;
   /** Makes each node reach each peer through a proxy of its own. Clients still reach the nodes directly. */
   readonly proxy?: StartProxy | undefined;
@@ -64,7 +64,7 @@ export class NodeProcesses extends EventEmitter<{ change: [] }> {
     return join(this.directory, `${name}.log`);
   }
 
-  /** Throws `SYNOD_ERR_NO_SUCH_MEMBER`, as does every method that acts on a node. */
+  /** Describes a node. Throws `SYNOD_ERR_NO_SUCH_MEMBER` for an unknown name, as does every method that takes one. */
   node(name: string): LocalNode {
     const { pid, url, state } = this.child(name);
     return { name, pid, url, state };
@@ -148,7 +148,7 @@ export class NodeProcesses extends EventEmitter<{ change: [] }> {
     throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `There is no node "${name}". The nodes are ${names}.`);
   }
 
-  /** Null while the node does not listen. */
+  /** The port that a node listens on; null while it does not listen. */
   protected portOf(name: string): number | null {
     const child = this.children.get(name);
     return child?.listening === true ? Number(new URL(child.url).port) : null;

@@ -55,7 +55,7 @@ function killQuietly(pid: number): void {
   }
 }
 
-/** Polls, because only a parent is notified when a process ends. */
+/** Waits for a process to end. It polls, because only a parent is notified of that. */
 async function untilGone(pid: number): Promise<void> {
   for (let waitedMs = 0; waitedMs < EXIT_TIMEOUT_MS; waitedMs += POLL_MS) {
     if ((await commandLine(pid)).join("") === "") return;

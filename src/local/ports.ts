@@ -5,7 +5,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 
 /** The address of every local cluster. */
 export const HOST = "127.0.0.1";
-/** Lower ports belong to well-known services. `fetch` refuses some of them, up to 10,080. */
+/** The lowest port to pick for a node. Lower ones belong to well-known services, and `fetch` refuses some of them. */
 const LOWEST_PORT = 11_000;
 const DEFAULT_EPHEMERAL_START = 32_768;
 const MAX_ATTEMPTS = 200;
@@ -55,7 +55,7 @@ async function listenAnywhere(host: string): Promise<Server> {
 /** A server that listens on the port, or null if the port is taken. */
 function tryListen(host: string, port: number): Promise<Server | null> {
   return new Promise((resolve) => {
-    // Peers and clients keep dialing a node that is down, and `close` would wait for their connections.
+    // Drop connections at once. Peers and clients keep dialing a stopped node's port, and `close` would wait for them.
     const server = createServer((socket) => socket.destroy());
     server.once("error", () => resolve(null));
     server.listen({ host, port, exclusive: true }, () => resolve(server));

@@ -24,8 +24,8 @@ export class Acceptor {
   #from: Slot;
   #through: Slot;
   /**
-   * The highest `chosenThrough` from the leader of `#promised`. It is kept because a heartbeat can overtake the accepts
-   * that it calls chosen.
+   * The highest `chosenThrough` that the leader of `#promised` has sent. We remember it because a heartbeat can
+   * announce a slot as chosen before the accept for that slot arrives.
    */
   #announcedThrough = 0;
   /** The leader that is owed an acknowledgement of the slots `#from` to `#through`. */
@@ -33,7 +33,8 @@ export class Acceptor {
 
   constructor(context: Context, recovered: RecoveredState) {
     this.#context = context;
-    // The process may have crashed after the snapshot became durable, but before its accompanying promise did.
+    // Include the snapshot's promise, because the process may have crashed after an installed snapshot became durable,
+    // but before the WAL record of that promise did.
     this.#promised = maxBallot(recovered.promised, recovered.snapshot?.promised ?? ZERO_BALLOT);
     this.#ownRound = recovered.ownRound;
     this.#through = context.log.last;
@@ -130,7 +131,7 @@ export class Acceptor {
     if (!this.#alignRange(from, message)) return;
     for (let slot = this.#through + 1; slot < firstSlot + values.length; slot++) {
       const value = values[slot - firstSlot] as ValueBytes;
-      // The proposer is out of date if a higher ballot has already chosen another value here.
+      // Reject the accept if another value is already chosen in this slot: a higher ballot has overtaken the proposer.
       if (this.#context.log.conflictsWith(slot, value)) return this.reject(from, ballot);
       this.acceptAt(slot as Slot, value);
     }
@@ -186,7 +187,7 @@ export class Acceptor {
     this.#ackTo = null;
   }
 
-  // The rest handles what the paper leaves out: gaps, entries that have left memory, and restarts.
+  // The rest of this class handles what the paper leaves out: gaps, entries that have left memory, and restarts.
 
   /**
    * Returns true if `message` continues the accepted range, as it usually does, or if a new range could be started for
@@ -217,8 +218,8 @@ export class Acceptor {
   }
 
   /**
-   * An empty accept says that the slots below `firstSlot` were sent. Unless it calls them all chosen, the leader waits
-   * to hear whether they arrived.
+   * Answers a probe: an empty accept with which the leader asks whether the slots below `firstSlot` arrived. The answer
+   * is an acknowledgement or an `acceptGap`. None is needed if all those slots are chosen.
    */
   #answerProbe(from: MemberId, { ballot, firstSlot, chosenThrough }: Accept): void {
     const { outbox, log } = this.#context;

@@ -17,7 +17,7 @@ export class CatchUpClient {
   #backlogged = false;
   /** The earliest time of the next request. */
   #waitUntilMs = 0;
-  /** The first slot of the gap that the next request reports, or that the last one reported; null after a timeout. */
+  /** A gap in the received entries: its first slot, and whether a request has reported it. Null after a timeout. */
   #gap: { readonly fromSlot: number; reported: boolean } | null = null;
   /** `log.chosenThrough` at the last check, to detect progress. */
   #progressThrough: Slot = 0 as Slot;
@@ -59,7 +59,8 @@ export class CatchUpClient {
 
   /**
    * Requests missing entries. Each request also acknowledges the entries that have arrived, so that the peer sends
-   * more. It is repeated after half an election timeout without progress, which makes the peer send nothing twice.
+   * more. A request is repeated after half an election timeout without progress. That is cheap, because the peer
+   * resends entries only if the request reports a gap.
    */
   pump(): void {
     const { log, outbox, nowMs, timeouts } = this.#context;
@@ -89,8 +90,8 @@ export class CatchUpClient {
     const { log, nowMs, timeouts } = this.#context;
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // Every later message shows the same gap. Reporting it makes the peer resend a whole window of entries, so repeat
-    // the report only after a silence.
+    // Postpone the next request while entries still arrive after a reported gap. Each of them shows the same gap, and
+    // each further report would make the peer resend a whole window of entries.
     if (values.length > 0 && this.#gap?.reported === true) this.#waitUntilMs = nowMs + timeouts.contactMs(from) / 2;
     const isNewGap = fromSlot > expected && this.#gap?.fromSlot !== expected;
     if (isNewGap) this.#gap = { fromSlot: expected, reported: false };

@@ -42,7 +42,8 @@ export class CatchUpServer {
     stream.next = Math.max(stream.next, fromSlot) as Slot;
     stream.through = through;
     if (this.#pump(peer, stream) || acknowledges) return;
-    // The empty message arrives after all earlier ones. It shows the peer whether one of them was lost.
+    // With no entries to send, answer with an empty message. It arrives after all earlier messages, so its slot shows
+    // the peer whether one of them was lost.
     this.#send(peer, stream, []);
   }
 
@@ -79,7 +80,8 @@ export class CatchUpServer {
       // Read enough for several messages, because disk reads run one at a time and each takes several event loop turns.
       const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
       if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });
-      // The peer may just be installing an older snapshot than the newest. That is enough if the log continues it.
+      // The entries are deleted, so the peer needs a snapshot. Require only one that reaches the start of our log,
+      // because the peer may already be installing an older snapshot than our newest.
       else this.#offerSnapshot(peer, log.deletedThrough);
       return true;
     }

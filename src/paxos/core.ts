@@ -56,13 +56,19 @@ export interface CoreOptions {
   readonly applied?: AppliedPrefix;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** Whether a leader sends new entries at once only to a quorum. See `Thrift`. Members always do; lessons do not. */
+  /**
+   * Whether a leader sends new entries first to just a quorum, and to the other followers a little later (see
+   * `Thrift`). It is always on in a real member, and off in the Paxos lessons.
+   */
   readonly thrifty?: boolean;
   /**
    * The first nonce of this boot. It is random, so a late response to a message from the previous boot matches nothing.
    */
   readonly nonceSeed: number;
-  /** A random number for the barriers of this boot, so that they differ even if a restored disk reuses a ballot. */
+  /**
+   * A random number that this process puts into its barriers (the first entry of each new leader). Two barriers then
+   * differ even if a member with a restored disk reuses a ballot.
+   */
   readonly boot?: number;
 }
 
@@ -329,7 +335,7 @@ export class PaxosCore {
     const resigns = this.#transfer.pump(leader);
     this.#proposer.readIndexRounds?.pump();
     leader.replication.pump();
-    // The last accepts leave first, because a voter rejects them after its new promise.
+    // Resign only after sending the last accepts, because voters reject them once they have promised the successor.
     if (resigns) this.#transfer.resign(leader);
   }
 
@@ -405,7 +411,7 @@ export class PaxosCore {
   #linkChanged(peer: MemberId, up: boolean): void {
     const { linksDown } = this.#context;
     if (!up) this.#noteHealth(peer, { live: true, behind: false });
-    // Each replaced member has a new id, so former peers would pile up.
+    // Forget the links to former members. They would pile up, because each replacement has a new id.
     for (const old of linksDown) if (!this.peers.some(({ id }) => id === old)) linksDown.delete(old);
     if (up) linksDown.delete(peer);
     else linksDown.add(peer);
@@ -456,7 +462,7 @@ export class PaxosCore {
     };
   }
 
-  /** The election timeout in force. On a follower it follows the link to the leader. */
+  /** The election timeout in force. On a follower it grows with the measured round trip to the leader. */
   get electionTimeoutMs(): number {
     return this.#election.timeoutMs;
   }
@@ -499,12 +505,12 @@ export class PaxosCore {
     return this.#leader?.replication.unannounced ?? null;
   }
 
-  /** Whether this thrifty leader withholds entries from some followers until the input `release`. */
+  /** Whether this leader delays new entries to followers that its quorum does not need, until the input `release`. */
   get holdsBack(): boolean {
     return this.#leader?.replication.holdsBack ?? false;
   }
 
-  /** Whether the caller should collect new commands for a later proposal. `release` always ends the wait. */
+  /** Whether the caller should batch new commands instead of proposing them now. The input `release` ends the wait. */
   get collects(): boolean {
     return this.#leader?.replication.collects ?? false;
   }
@@ -566,7 +572,7 @@ export class PaxosCore {
     return this.#election.candidate;
   }
 
-  /** Whether this leader is handing over. */
+  /** Whether this leader is transferring its leadership to another voter. */
   get isTransferring(): boolean {
     return this.#leader !== null && this.#leader.transfer !== null;
   }

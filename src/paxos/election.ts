@@ -42,10 +42,13 @@ export class Election {
   #promiseRecord = 0;
   /** The leader that this member follows, or its own id if it is the leader. */
   #leader: MemberId | null = null;
-  /** Unlike `#leader`, this stays when the leader is lost. */
+  /** The most recent leader. Unlike `#leader`, it is not cleared when that leader is lost. */
   #lastLeader: MemberId | null = null;
   #reason: ElectionReason = "start";
-  /** When the leader last sent something, or this member restarted. Null: there is no leader to protect. */
+  /**
+   * When the leader last sent something, or this member restarted. Pre-votes are normally refused for one election
+   * timeout after that. Null: this member expects no leader.
+   */
   #heardAtMs: number | null;
   /** The leader has resigned, or its link has closed, since its last heartbeat or accept. */
   #leaderGone = false;
@@ -85,7 +88,7 @@ export class Election {
     return this.#leader !== null && this.#heardAtMs !== null && nowMs - this.#heardAtMs < this.timeoutMs;
   }
 
-  /** The election timeout in force. It follows the link to the leader, if there is one. */
+  /** The election timeout in force. It grows with the measured round trip to the leader, if there is one. */
   get timeoutMs(): number {
     const { timeouts, self } = this.#context;
     return this.#leader === null || this.#leader === self
@@ -115,7 +118,10 @@ export class Election {
     return this.#reason;
   }
 
-  /** The leader has resigned. If its successor fails, other candidates need not wait for its silence. */
+  /**
+   * Records that the leader has resigned. If its successor fails, this member can then grant pre-votes to other
+   * candidates without waiting for an election timeout.
+   */
   noteResignation(): void {
     this.#leaderGone = true;
     this.#reason = "handover";
@@ -138,7 +144,7 @@ export class Election {
    * leader but keeps looking for a better one.
    */
   noteLeader(leader: MemberId): void {
-    // The same leader may have campaigned again, at a higher ballot.
+    // Emit `leaderChanged` for a new leader, and also for the same leader at a higher ballot.
     if (!this.#isAnnounced(leader)) this.announce(leader);
     this.#lastLeader = leader;
     this.#leader = leader;
@@ -182,15 +188,15 @@ export class Election {
   /** This member has answered a prepare of `candidate` with a promise. */
   notePromise(candidate: MemberId, { isNew }: { readonly isNew: boolean }): void {
     if (isNew) this.#promiseRecord = this.#context.outbox.lastRecord;
-    // The leader's own prepares belong to a change of the members.
+    // A prepare from the current leader is part of a membership change, so do not treat it as a campaign.
     if (this.#isAnnounced(candidate)) return;
     this.noteCampaign(candidate);
-    // The candidate asked for the next part of a long report, which any rival would need too. A part can be large, so
-    // the support lasts a whole election timeout.
+    // A repeated prepare asks for the next part of a long phase 1 report. Support the candidate for a whole election
+    // timeout, because a part can be large, and any rival would have to fetch it too.
     if (!isNew) this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs };
   }
 
-  /** The record of the last promise to another candidate. */
+  /** The number of the WAL record that holds this member's last promise to another candidate. */
   get promiseRecord(): number {
     return this.#promiseRecord;
   }
@@ -222,15 +228,19 @@ export class Election {
   }
 
   /**
-   * This member's campaign met a higher ballot. The rival may still be waiting for its disk, and until then the voters
-   * support this member. Without a pause of one commit, two candidates would outbid each other forever.
+   * Schedules the next pre-vote after this member's campaign has met a higher ballot. It adds the duration of one
+   * commit to the delay, so that the rival can sync its ballot and send its prepares. Otherwise the voters would still
+   * support this member, and the two candidates could outbid each other forever.
    */
   outbid(): void {
     this.lost("soon");
     this.#deadlineMs = (this.#deadlineMs as number) + this.#context.timeouts.commitMs;
   }
 
-  /** This member stops. If its successor does not lead by `deadlineMs`, every other voter gets to campaign first. */
+  /**
+   * Keeps a member that is shutting down from campaigning until two election timeouts after `deadlineMs`. If its
+   * successor does not lead by that deadline, every other voter then gets to campaign first.
+   */
   abstain(deadlineMs: number): void {
     this.#abstainsUntilMs = deadlineMs + 2 * this.timeoutMs;
   }
@@ -306,7 +316,7 @@ export class Election {
     const nonce = this.#context.nextNonce();
     const round = { nonce, granted: new Set([self, invitation?.memberId ?? self]), startedAtMs: nowMs, invitation };
     this.#preVotes = [...this.#preVotes.slice(1 - MAX_OPEN_PRE_VOTES.value), round];
-    // The leader stays in place meanwhile and can answer reads, so there is no hurry.
+    // Schedule the next round of pre-votes. Wait longer if a leader is still in contact, because it can answer reads.
     if (invitation === null && this.inContactWithLeader) this.#waitElectionTimeout();
     else if (invitation === null) this.#waitRetry();
     this.#reason = invitation === null ? this.#whyLeaderless() : "handover";

@@ -12,7 +12,7 @@ export interface Epoch {
   /** The first slot. The run ends where the next one begins. */
   readonly slot: Slot;
   readonly origin: Ballot;
-  /** Covers the first slot and the first value of this epoch, and of all earlier ones. */
+  /** A running checksum over the first slot and the first value of this epoch, and of all earlier epochs. */
   readonly checksum: number;
 }
 

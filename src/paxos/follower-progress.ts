@@ -6,13 +6,16 @@ import { SendWindow } from "./send-window.ts";
 
 /** How a leader treats a member. */
 export type FollowerState =
-  /** Accepts bring it every entry that it lacks. */
+  /** The normal state: the leader's accepts bring the member every entry that it lacks. */
   | "replicating"
-  /** It fetches older entries or a snapshot. Meanwhile it gets accepts and votes, but it can apply none of them. */
+  /** The member fetches older entries or a snapshot. Meanwhile it votes on new entries, but cannot apply them yet. */
   | "catchingUp"
-  /** It catches up, and its accepts have piled up or left the leader's memory. It gets more if its vote is needed. */
+  /**
+   * The member is catching up, and gets new entries only if the quorum needs its vote. It either holds too many that it
+   * cannot apply yet, or the next ones have left the leader's memory.
+   */
   | "parked"
-  /** Its link is closed. It gets no entries. */
+  /** The link to the member is closed, so it gets no entries. */
   | "disconnected";
 
 /** The leader's traffic with one other member in this ballot. `PhaseTwo` keeps its votes. */
@@ -38,7 +41,7 @@ export class Progress {
   answeredNonce = 0;
   /** The accepts that the member has not acknowledged. */
   readonly window = new SendWindow();
-  /** Bytes sent since the member last reported that it does not lag. It can apply none of them while it lags. */
+  /** Bytes of entries sent since the member last reported being up to date. While it lags, they pile up unapplied. */
   aheadBytes = 0;
   /** When the acknowledged range last advanced, or the first unacknowledged entry or the last probe was sent. */
   progressAtMs: number;
@@ -96,7 +99,8 @@ export class Progress {
     assert(through >= this.next, "an accept continues where the last one ended");
     assert(this.linkUp, "entries are sent only over an open link");
     if (this.window.isEmpty) this.progressAtMs = nowMs;
-    // After a gap, slots can be sent that the member has acknowledged before. No acknowledgement would free them.
+    // Do not count resent slots as in flight if the member has acknowledged them before, because no further
+    // acknowledgement would remove them from the window.
     if (through > this.through) this.window.add(through, bytes);
     this.aheadBytes += bytes;
     this.next = (through + 1) as Slot;

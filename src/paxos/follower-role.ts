@@ -72,7 +72,10 @@ export class FollowerRole {
     return true;
   }
 
-  /** The leader of `ballot` says what is chosen. That holds for the values accepted at exactly its ballot. */
+  /**
+   * Notes a message from the leader of `ballot`, and marks the slots up to `chosenThrough` as chosen. Only values
+   * accepted at exactly that ballot are marked; the others must be fetched.
+   */
   noteLeader(from: MemberId, ballot: Ballot, chosenThrough: Slot): void {
     const { acceptor, learner, election, forwardedReads } = this.#parts;
     assert(ballotsEqual(ballot, acceptor.promised), "a member follows only the ballot that it has promised");
@@ -84,9 +87,9 @@ export class FollowerRole {
   }
 
   /**
-   * If this member leads, and a chosen value differs from the one that it proposed, a higher ballot has won. It must
-   * step down before it learns the value: its next "chosen ≤ c" would be false at its own ballot (rule 3a, when
-   * chosen).
+   * Learns chosen entries from a peer. If this member leads, and a chosen value differs from the one that it proposed,
+   * a higher ballot has won. It must step down before it learns the value: its next "chosen ≤ c" would be false at its
+   * own ballot (rule 3a, when chosen).
    */
   handleChosenEntries(from: MemberId, message: ChosenEntries): void {
     const { proposer, learner } = this.#parts;
@@ -95,13 +98,15 @@ export class FollowerRole {
     if (refuted) proposer.stepDown("higherBallot", "later");
     if (values.length > 0) this.#adoptPromise(message.promised);
     learner.handleChosenEntries(from, message);
-    // A voter does not acknowledge slots that it has evicted. Its votes for later slots count from now on.
+    // Count the votes again. A voter does not acknowledge chosen slots that have left its memory, so its votes for
+    // later slots count only once the leader has learned those slots too.
     proposer.leader?.countVotes();
   }
 
   /**
-   * A leader cannot compare a snapshot with the values that it proposed in those slots. Its next "chosen ≤ c" could be
-   * false at its ballot (rule 3a, when chosen). So it steps down. Returns true if it did, and should campaign again.
+   * Installs a peer's snapshot. A leader steps down first, because it cannot compare the snapshot with the values that
+   * it proposed in those slots, and might announce a losing value as chosen (rule 3a, when chosen). Returns true if it
+   * stepped down, and should campaign again.
    */
   installSnapshot(handle: SnapshotHandle): boolean {
     const { proposer, learner } = this.#parts;

@@ -57,7 +57,7 @@ export class Followers {
     return progress !== undefined && holds(progress);
   }
 
-  /** A leader that has lost contact with a quorum steps down (rule 8, quorum-connected leader). */
+  /** Whether a quorum is in contact. If not, the leader steps down (rule 8, quorum-connected leader). */
   inContactWithQuorum(): boolean {
     return isQuorum(this.#context.configuration, (voter) => this.inContactWith(voter));
   }
@@ -72,7 +72,7 @@ export class Followers {
     return nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer);
   }
 
-  /** Unlike `inContactWith`, this needs an open link and a message in this ballot. */
+  /** Whether `member` is in contact, has an open link, and has sent a message in this ballot. */
   isAlive(member: MemberId): boolean {
     return this.satisfies(member, (progress) => progress.heard && progress.linkUp && this.#isInContact(progress));
   }
@@ -101,7 +101,7 @@ export class Followers {
 
   /**
    * The voter that can take over fastest, among those that are live, are in contact and linked, and are accepted by
-   * `fits`. It lags only if all of them do. A transfer then waits until it has caught up.
+   * `fits`. If all of them lag, it returns one anyway, and the transfer waits until that voter has caught up.
    */
   mostCaughtUp(fits: (voter: MemberId) => boolean = () => true): MemberId | null {
     let best: Progress | null = null;

@@ -30,7 +30,8 @@ export class ForwardedReads {
     const { nowMs, outbox } = this.#context;
     if (leader === null) return this.abandon();
     if (nowMs < this.quietUntilMs(leader)) return;
-    // The new request replaces the newest one. The older ones are nearer to their answers.
+    // At the limit of open requests, the new request takes over the reads of the newest one. The older requests stay,
+    // because their answers should arrive sooner.
     const replaced = this.#asked.length >= MAX_OPEN_ROUNDS.value ? (this.#asked.pop()?.reads ?? []) : [];
     const nonce = this.#context.nextNonce();
     this.#asked.push({ nonce, reads: replaced.concat(this.#waiting), atMs: nowMs });
@@ -46,7 +47,7 @@ export class ForwardedReads {
     const hasNews = this.#waiting.length > 0 && this.#asked.length < MAX_OPEN_ROUNDS.value;
     if (last === undefined) return hasNews ? -Infinity : Infinity;
     const { timeouts } = this.#context;
-    // The answer takes a round trip to the leader, and the leader's own round.
+    // Before resending, allow for a round trip to the leader, and for the heartbeats that confirm its leadership.
     return last.atMs + (hasNews ? OVERLAP_AFTER_MS : timeouts.contactMs(leader) / 2 + timeouts.roundTripMs());
   }
 

@@ -11,7 +11,10 @@ export type MemberId = string & { readonly __brand: "MemberId" };
 export type Slot = number & { readonly __brand: "Slot" };
 
 export const ID_PATTERN = /^[0-9a-f]{32}$/;
-/** etcd takes any name. Commas and equals signs would break a list of peers, and control characters a terminal. */
+/**
+ * Like etcd, we allow almost any member name. The exceptions are commas and equals signs, which would break a list of
+ * peers, and control characters, which would garble a terminal.
+ */
 // oxlint-disable-next-line no-control-regex
 export const NAME_PATTERN = /^[^\u0000-\u001f\u007f-\u009f,=]{1,255}$/u;
 export const NAME_RULE = '1 to 255 characters, without ",", "=" or control characters';

@@ -26,7 +26,10 @@ export type Input =
     }
   /** Start a linearizable read. The result is the slot that must be applied first. The caller chooses `readId`. */
   | { readonly type: "read"; readonly readId: number }
-  /** A thrifty leader stops holding back what it has proposed so far. Due a few milliseconds after `holdsBack`. */
+  /**
+   * Makes the leader send the entries that it has delayed for followers outside its fastest quorum (see `Thrift`). The
+   * caller sends this input a few milliseconds after `holdsBack` becomes true.
+   */
   | { readonly type: "release" }
   /** Every record up to number `record` is durable. */
   | { readonly type: "durable"; readonly record: number }
@@ -81,7 +84,7 @@ export type Input =
   /** Campaign now, without waiting for a timeout. For tests and operators. The pre-vote still comes first. */
   | { readonly type: "campaign" };
 
-/** How slow a member has been at times in the last seconds, in milliseconds. */
+/** A member's peak latencies over the last seconds, in milliseconds. */
 export interface Latency {
   /** The round trip to the member. */
   readonly roundTripMs: number;
@@ -125,7 +128,7 @@ export type ProposalFailure =
   | "unknown";
 
 export interface ChangeRequest {
-  /** Chosen by the caller, unique within the boot. */
+  /** Identifies the request in its `ChangeOutcome`. The caller chooses it, unique within the boot. */
   readonly changeId: number;
   readonly change: ConfigurationChange;
   /**
@@ -178,15 +181,15 @@ export type ReadOutcome =
 
 /** Why a member campaigns, as that member sees it. */
 export type ElectionReason =
-  /** It has had no leader since it started. */
+  /** The candidate has had no leader since it started. */
   | "start"
-  /** The leader asked it to take over. */
+  /** The leader asked the candidate to take over. */
   | "handover"
   | "leaderDisconnected"
   | "leaderSilent"
   /** The leader is in contact, but cannot get writes chosen. */
   | "leaderStuck"
-  /** It was the last leader itself. */
+  /** The candidate was the last leader itself, and has stepped down. */
   | "steppedDown";
 
 /** Events for display and metrics. No protocol logic depends on them. */

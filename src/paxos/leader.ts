@@ -27,7 +27,7 @@ export interface LeaderParts {
 /** A transfer of leadership that is under way. */
 export interface Transfer {
   readonly target: MemberId;
-  /** The time at which it counts as failed. */
+  /** The time at which the transfer counts as failed. */
   readonly deadlineMs: number;
   readonly stopping: boolean;
   asked: boolean;
@@ -46,12 +46,15 @@ export class Leader {
   readonly backlog: Backlog;
   readonly replication: Replication;
   readonly diskLag: DiskLag;
-  /** Only `LeadershipTransfer` sets it. */
+  /** The leadership transfer under way, if any. Only `LeadershipTransfer` sets it. */
   transfer: Transfer | null = null;
   readonly #context: Context;
   readonly #learner: Learner;
   readonly #proposals: Proposals;
-  /** The slot of the barrier. Null until it is proposed: adopted configurations come first. */
+  /**
+   * The slot of the barrier, this leader's first new entry. Null until it is proposed, which waits for any
+   * configurations that phase 1 found.
+   */
   #barrierSlot: Slot | null = null;
   /**
    * The first slot after everything adopted from earlier ballots. Once it is chosen, this leader knows every write that
@@ -86,8 +89,8 @@ export class Leader {
       const control = decodeControlValue(value);
       if (control?.kind === "configuration") return this.#enterLater(slot, control.configuration);
     }
-    // A leader proposes only one barrier per ballot. A configuration that is adopted later needs a new entry too, which
-    // is then a no-op.
+    // Propose one new entry after the adopted values; reads wait until it is chosen. The first time, that entry is the
+    // barrier. After a later membership change it is a no-op, because a ballot has only one barrier.
     this.#readsWaitFor = this.#proposeValue(
       encodeValue(
         this.#barrierSlot === null
@@ -158,8 +161,7 @@ export class Leader {
   #becomeReady(): void {
     this.#ready = true;
     this.#context.outbox.emit({ type: "leaderReady", ballot: this.ballot });
-    // Clients of the previous leader are waiting to learn the outcome of their writes. Do not wait for the next
-    // heartbeat.
+    // Send a heartbeat at once, because clients of the previous leader are waiting for the outcome of their writes.
     this.replication.heartbeat();
   }
 
@@ -218,7 +220,7 @@ export class Leader {
     return this.followers.get(voter)?.durableThrough ?? (0 as Slot);
   }
 
-  /** While paused, the leader queues proposals for a transfer (rule 12, leadership transfer). */
+  /** Whether the leader queues new proposals, because it is transferring leadership (rule 12, leadership transfer). */
   get paused(): boolean {
     return this.#paused;
   }

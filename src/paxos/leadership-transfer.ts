@@ -73,7 +73,7 @@ export class LeadershipTransfer {
       this.#context.outbox.emit({ type: "transferFailed", ballot: leader.ballot, to: target });
       return false;
     }
-    // Writes must not wait while the target catches up.
+    // Do not pause proposals while the transfer's target is behind, or writes would wait for its whole catch-up.
     if (transfer.asked || followers.isBehind(target)) return false;
     leader.paused = true;
     if (followers.get(target)?.through !== leader.phaseTwo.nextSlot - 1) return false;
@@ -87,7 +87,7 @@ export class LeadershipTransfer {
     this.#context.outbox.send(target, { type: "transferLeadership", ballot, nonce: this.#context.nextNonce() });
   }
 
-  /** Tells the other voters, and promises the successor's ballot, which ends this leadership. */
+  /** Ends this leadership: sends `resign` to the other voters, and promises the successor's ballot. */
   resign({ ballot, transfer }: Leader): void {
     assert(transfer?.stopping === true, "only a leader that stops resigns");
     const { configuration, self, log, outbox } = this.#context;
@@ -130,7 +130,10 @@ export class LeadershipTransfer {
     if (this.#isLedBy(from, ballot) && this.#mayTakeOver && election.startPreVote(ballot)) proposer.campaign();
   }
 
-  /** The leader has stepped down, so a campaign disturbs nobody (rule 12, leadership transfer). */
+  /**
+   * Handles the leader's resignation. The named successor campaigns without a pre-vote, because there is no leader to
+   * disturb, and the other voters promise its ballot at once (rule 12, leadership transfer).
+   */
   handleResign(from: MemberId, message: Resign): void {
     const { proposer, election, followerRole } = this.#parts;
     if (!this.#isLedBy(from, message.ballot)) return;

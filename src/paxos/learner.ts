@@ -128,7 +128,8 @@ export class Learner {
     this.#recordedThrough = Math.max(this.#recordedThrough, handle.slot) as Slot;
     this.catchUp.snapshotInstalled();
     this.#proposals.abandonThrough(handle.slot);
-    // If the snapshot contains a later leader's barrier, this member will never see that entry itself.
+    // Fail the proposals from before the snapshot's latest leader. Applying that leader's barrier would normally do so,
+    // but the snapshot has replaced that entry.
     this.#proposals.abandonAboveBarrier(handle.leaderBallot, handle.slot);
   }
 

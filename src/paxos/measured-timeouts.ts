@@ -22,7 +22,7 @@ export class Timeouts {
   readonly #self: MemberId;
   readonly #timings: Timings;
   readonly #configuration: () => Configuration;
-  /** This member and its linked peers. */
+  /** The latest measurements for this member, and for each peer with an open link. */
   readonly #measured = new Map<MemberId, Latency>();
 
   constructor(self: MemberId, timings: Timings, configuration: () => Configuration) {

@@ -53,7 +53,8 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
       return faultOfOwner(from, message.ballot) ?? faultInValues(message.values);
     case "accepted": {
       if (message.from > message.through + 1) return "its range runs backwards";
-      // An earlier ballot of this member may have proposed further slots, which a loss of power then took from its log.
+      // Check for votes on unproposed slots only at the current ballot. At an earlier ballot, this member may have
+      // proposed slots that a power loss then erased from its log.
       const { leader } = receiver;
       const isCurrent = leader !== null && ballotsEqual(message.ballot, leader.ballot);
       return isCurrent && message.through >= leader.nextSlot ? "it accepts what was never proposed" : null;
@@ -61,7 +62,7 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
     case "chosenEntries":
       return faultInChosen(message.values, (index) => message.fromSlot + index, receiver);
     case "promise": {
-      // A slot that appears twice could be called chosen with two values.
+      // Require rising slots, because a promise that lists a slot twice could report two different values as chosen.
       if (message.entries.some(({ slot }, index, all) => slot <= (all[index - 1]?.slot ?? 0)))
         return "its slots do not rise";
       const chosen = message.entries.filter((entry) => entry.chosen);

@@ -55,7 +55,10 @@ export class Pacemaker {
     proposer.loseElection("timeout");
   }
 
-  /** No prepare leaves before the ballot is durable. Until then a candidate waits only for its own disk. */
+  /**
+   * When a campaign times out. Until the candidate's ballot is durable, no prepare is sent, so the disk's timeout
+   * applies instead of the timeout for promises.
+   */
   #campaignDeadlineMs({ progressAtMs, hasOwnPromise }: PhaseOne): number {
     return progressAtMs + (hasOwnPromise ? this.#parts.election.campaignMs : this.#context.timeouts.diskStallMs);
   }
@@ -90,8 +93,8 @@ export class Pacemaker {
   startPreVote(): void {
     const { proposer, acceptor, learner, election, diskStall } = this.#parts;
     const { configuration, self } = this.#context;
-    // With a stalled disk the new ballot would not become durable. The prepare would go out much later, and only
-    // disrupt the cluster.
+    // Do not campaign while fenced or with a stalled disk. The new ballot would not become durable in time, and a much
+    // later prepare would only disrupt the cluster.
     if (this.#context.fenced || diskStall.isStalled()) return election.lost("soon");
     if (!isVoter(configuration, self)) {
       learner.catchUp.contactVoters(acceptor.promised);
@@ -138,8 +141,8 @@ export class Pacemaker {
     if (proposer.phaseOne !== null && ballotsEqual(ballot, proposer.phaseOne.ballot))
       proposer.loseElection("higherBallot");
     if (proposer.leader === null || !ballotsEqual(ballot, proposer.leader.ballot)) return;
-    // The successor's prepare leaves only once its ballot is durable. Until then this leader's heartbeats keep the
-    // others from campaigning (rule 12, leadership transfer).
+    // Keep leading if the higher ballot belongs to the transfer's target. While the target syncs that ballot, this
+    // leader's heartbeats keep the other voters from campaigning (rule 12, leadership transfer).
     if (promised.memberId === proposer.leader.transfer?.target) return;
     this.campaignAgain();
   }

@@ -96,16 +96,18 @@ export class PhaseOne {
     return this.#promisedBy.has(this.#context.self);
   }
 
-  /** Takes the answer of phase 1b. A long report comes in parts. */
+  /** Handles a promise (phase 1b). If its report of accepted entries is incomplete, asks for the next part. */
   handlePromise(from: MemberId, message: PromiseReply): void {
     if (!ballotsEqual(message.ballot, this.ballot)) return;
-    // A late reply to an earlier request may start above the slots that are still missing. Counting it would hide them.
+    // Ignore a promise whose report starts above the first slot that we still need from this voter. It is a late reply
+    // to an earlier prepare, and counting it would skip the slots in between.
     const missingFrom = this.#asked.get(from);
     if (missingFrom === undefined || message.fromSlot > missingFrom) return;
     this.#progressAtMs = this.#context.nowMs;
     for (const entry of message.entries) this.#addReport(entry);
     this.#learner.catchUp.noteChosen(from, message.chosenThrough);
-    // Chosen entries also arrive as a stream, which is much faster than one part of a report per round trip.
+    // When asking for the next part of the report, skip the slots known to be chosen by now. Catch-up streams those
+    // much faster than reports, which take a round trip for each part.
     const { chosenThrough } = this.#context.log;
     if (message.nextSlot !== null) return this.#prepare(from, Math.max(message.nextSlot, chosenThrough + 1) as Slot);
     this.#promisedBy.add(from);
@@ -120,7 +122,8 @@ export class PhaseOne {
 
   /** Whether a quorum of the governing configuration has promised. */
   hasQuorum(): boolean {
-    // After a leader resigned, the others can promise before the ballot is durable here (rule 5a, one boot, one ballot).
+    // Never win before our own ballot is durable (rule 5a, one boot, one ballot). After a leader's resignation, the
+    // other voters' promises can arrive earlier than that.
     if (!this.hasOwnPromise) return false;
     return isQuorum(this.#options.configuration(), (voter) => this.#promisedBy.has(voter));
   }
@@ -168,7 +171,7 @@ export class PhaseOne {
     this.#waitingForSnapshot.clear();
   }
 
-  // The rest serves only progress: it makes up for lost messages.
+  // The rest of this class makes up for lost messages. It matters for progress, but not for safety.
 
   /**
    * Resends the prepare to voters whose promise is incomplete, unless it may still be on its way. The prepare or its

@@ -92,14 +92,14 @@ export class PhaseTwo {
     return true;
   }
 
-  /** `voter` has accepted every slot from `slot` to the result. A result below `slot` is no vote. */
+  /** The last of the consecutive slots that `voter` has accepted from `slot` on; less than `slot` if there are none. */
   #votedThrough(voter: MemberId, slot: number): number {
     if (voter === this.#context.self) return this.#ownThrough;
     const vote = this.#votes.get(voter);
     return vote !== undefined && vote.from <= slot ? vote.through : 0;
   }
 
-  /** New voters decide from `slot` on. Every slot below is chosen, so no earlier vote matters. */
+  /** Continues at `slot` after a membership change. Drops all votes, because every slot below is chosen. */
   continueAt(slot: Slot): void {
     assert(slot >= this.#nextSlot, "a leader never proposes twice in a slot");
     this.#nextSlot = slot;
@@ -111,12 +111,12 @@ export class PhaseTwo {
     return this.#nextSlot;
   }
 
-  /** The last slot whose own vote is durable. */
+  /** The last slot for which this leader's own vote is durable. */
   get ownThrough(): Slot {
     return this.#ownThrough;
   }
 
-  /** The first slot whose own vote waits for the disk; Infinity if none does. */
+  /** The first slot for which this leader's own vote is not durable yet; Infinity if there is none. */
   get firstUnsynced(): number {
     return this.#ownAccepts[0]?.slot ?? Infinity;
   }

@@ -31,8 +31,8 @@ export class Proposals {
 
   add(slot: Slot, proposalId: number, origin: Ballot, value: ValueBytes): void {
     const displaced = this.#pending.get(slot);
-    // This member became leader again at a later ballot, and its phase 1 found the slot free. Other members may still
-    // hold the earlier value, so its outcome is unknown.
+    // An older proposal can still occupy the slot if this member became leader again, and its phase 1 found the slot
+    // free. Fail that proposal as "unknown", because other members may still hold its value.
     if (displaced !== undefined) {
       assert(compareBallots(displaced.origin, origin) < 0, "a ballot proposes only once in a slot");
       this.#outbox.failProposal(displaced.proposalId, "unknown");
@@ -50,7 +50,10 @@ export class Proposals {
     return null;
   }
 
-  /** The barrier of a later leader is chosen at `slot`. Older proposals above it may or may not survive. */
+  /**
+   * Called when the barrier (first entry) of the leader of `ballot` is chosen at `slot`. Fails the proposals of older
+   * ballots above that slot as "unknown", because they may or may not be chosen.
+   */
   abandonAboveBarrier(ballot: Ballot, slot: Slot): void {
     for (const [at, pending] of this.#pending) {
       if (at > slot && compareBallots(pending.origin, ballot) < 0) this.#abandon(at, pending);

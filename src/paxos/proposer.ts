@@ -36,12 +36,12 @@ export class Proposer {
     this.#parts = parts;
   }
 
-  /** Present only while this member campaigns. */
+  /** Phase 1 of this member's campaign; null while it does not campaign. */
   get phaseOne(): PhaseOne | null {
     return this.#phaseOne;
   }
 
-  /** Present only while this member leads, like `readIndexRounds`. */
+  /** This member's state as the leader; null while it does not lead. */
   get leader(): Leader | null {
     return this.#leader;
   }
@@ -79,7 +79,10 @@ export class Proposer {
     leader.noticeChosen();
   }
 
-  /** This member's own promise or votes may count now (rule 5, durable first). */
+  /**
+   * Called when the WAL is durable up to `record`. This member's own promise or votes in those records count from now
+   * on (rule 5, durable first).
+   */
   ownDurable(record: number): void {
     this.#leader?.ownDurable(record);
     this.#phaseOne?.ownDurable(record);
@@ -91,7 +94,7 @@ export class Proposer {
     const phaseOne = this.#phaseOne;
     if (phaseOne === null) return;
     const { acceptor, learner, election, forwardedReads } = this.#parts;
-    // The promises may have reported a chosen configuration with different voters.
+    // Apply chosen entries before counting the promises, which may have reported a configuration with other voters.
     learner.applyChosen();
     const { configuration, self, outbox } = this.#context;
     if (!isVoter(configuration, self)) return this.loseElection("removed");

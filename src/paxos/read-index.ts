@@ -4,9 +4,9 @@ import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
 
-/** While a round is open, the next one starts at the first later tick. */
+/** The shortest time between two overlapping read index rounds. In effect, the second waits for the next tick. */
 export const OVERLAP_AFTER_MS = 1;
-/** Enough for a round at every tick during a round trip of 600 ms. Further reads wait. */
+/** The most read index rounds in flight; further reads wait. It allows one per tick over a round trip of 600 ms. */
 export const MAX_OPEN_ROUNDS = bound("openReadRounds", 64);
 
 /** A waiting read: a local one, or a follower's request. */

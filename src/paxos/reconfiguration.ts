@@ -78,7 +78,7 @@ export class Reconfiguration {
     phaseOne.ask();
   }
 
-  /** Collects the promises of the proposed voters. */
+  /** The phase 1 that collects promises from the voters of the proposed configuration; null if none is proposed. */
   get phaseOne(): PhaseOne | null {
     return this.#stage?.phaseOne ?? null;
   }
@@ -196,7 +196,8 @@ export class Reconfiguration {
   ): ChangeFailure | null {
     if (change.type === "promote" && !followers.isCaughtUp(change.memberId)) return "learnerLags";
     const { sick, configuration } = this.#context;
-    // Adding or removing a learner risks no quorum. It must stay possible, because it is how a sick voter is replaced.
+    // For a change that affects only learners, unhealthy voters still count toward the required quorum. Such a change
+    // risks nothing, and adding a learner is the first step in replacing an unhealthy voter.
     const keepsVoters = change.type !== "promote" && next.voters.length === configuration.voters.length;
     const counts = (voter: MemberId): boolean => followers.isAlive(voter) && (keepsVoters || !sick.has(voter));
     return force || isQuorum(next, counts) ? null : "noLiveQuorum";

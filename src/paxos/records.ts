@@ -82,7 +82,10 @@ export interface RecoveredState {
 
 type Leaders = Pick<SnapshotHandle, "leaderBallot" | "leaderChanges">;
 
-/** Applies a barrier. One that is chosen after a higher one changes nothing, because its leader never served. */
+/**
+ * Updates the leader's ballot and the count of elections for a chosen barrier, the first entry of a new leader. A
+ * barrier that is chosen after one with a higher ballot changes nothing, because its leader never served.
+ */
 export function afterBarrier({ leaderBallot, leaderChanges }: Leaders, ballot: Ballot): Leaders {
   return compareBallots(ballot, leaderBallot) > 0
     ? { leaderBallot: ballot, leaderChanges: leaderChanges + 1 }

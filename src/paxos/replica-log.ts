@@ -165,7 +165,7 @@ export class ReplicaLog {
   truncate(slot: Slot, retained: Retained): void {
     assert(slot <= this.#chosenThrough, "the log is truncated only up to chosenThrough");
     if (slot > this.#snapshotSlot) this.#snapshotSlot = slot;
-    // The entries above this slot leave memory only by eviction, which waits until the disk has them.
+    // Keep the entries that lagging peers still need. `evict` removes those from memory once the disk has them.
     let keepFrom = Math.min(this.#snapshotSlot, retained.onDiskAbove ?? Infinity);
     if (keepFrom <= this.#deletedThrough) return;
     this.#deletedThrough = keepFrom as Slot;

@@ -13,8 +13,8 @@ import { Thrift } from "./thrifty-leader.ts";
 
 const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
 /**
- * A thrifty leader sends a heartbeat after this many chosen slots, because members report their progress only in
- * replies to heartbeats, and would otherwise seem to lag.
+ * A leader that announces chosen slots in accepts still sends a heartbeat after this many slots. Members report their
+ * progress only in replies to heartbeats, and would otherwise seem to lag.
  */
 const MAX_SLOTS_PER_HEARTBEAT = bound("slotsPerHeartbeat", 100);
 
@@ -88,10 +88,10 @@ export class Replication {
   #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
     const { log, outbox, nowMs } = this.#context;
     while (progress.next < this.#phaseTwo.nextSlot && this.#maySend(progress)) {
-      // The member will fetch the entries that have left memory.
+      // If the member's next entry has left memory, skip all chosen slots. The member fetches those by catch-up.
       if (progress.next <= log.truncatedThrough) progress.rewind((log.chosenThrough + 1) as Slot);
       const message = made.get(progress.next) ?? this.#phaseTwo.acceptFrom(progress.next);
-      // An accept that was held back is no announcement, because the other followers do not get it.
+      // A delayed accept does not count as announcing `chosenThrough`, because the other followers do not get it.
       if (isNeeded) this.#toldThrough = message.chosenThrough;
       if (message.values.length === 0) return;
       made.set(message.firstSlot, message);
@@ -112,8 +112,8 @@ export class Replication {
   }
 
   /**
-   * Whether writes must wait for a voter that lags. While the quorum needs it, it gets every new entry and can apply
-   * none. Twice its budget is the most that its memory must hold (rule 26, bounded work).
+   * Whether writes must wait for a lagging voter that the quorum needs. That voter holds each new entry in memory until
+   * it has caught up, so writes stop at twice `maxAheadBytes` (rule 26, bounded work).
    */
   get waitsForCatchUp(): boolean {
     const mostBytes = 2 * this.#context.limits.maxAheadBytes;
@@ -180,7 +180,7 @@ export class Replication {
     if (progress === undefined) return { fromSlot, through: Infinity };
     const lacked = Math.max(fromSlot, progress.chosenThrough + 1) as Slot;
     if (lacked < progress.streamFrom) return { fromSlot: lacked, through: progress.streamFrom - 1 };
-    // A parked member can need entries that left memory before an accept took them.
+    // A member whose accepts were suspended ("parked") may need unsent entries that have since left memory.
     const { truncatedThrough } = this.#context.log;
     if (progress.next <= lacked && lacked <= truncatedThrough) return { fromSlot: lacked, through: truncatedThrough };
     if (gap) return { fromSlot: lacked, through: progress.next - 1 };
@@ -188,7 +188,10 @@ export class Replication {
     return { fromSlot: Math.max(lacked, sentThrough + 1) as Slot, through: 0 };
   }
 
-  /** Nothing is held back while writes wait for an election, a transfer or a membership change. */
+  /**
+   * Whether to delay entries to the followers that the quorum does not need (see `Thrift`). The leader never does so
+   * while writes wait for an election, a transfer or a membership change.
+   */
   get #isThrifty(): boolean {
     return this.#context.thrifty && this.#leader.ready && !this.#leader.paused && this.#leader.reconfiguration.done;
   }
@@ -215,7 +218,7 @@ export class Replication {
   /** Starts a new round of heartbeats, and returns its nonce. */
   heartbeat(): number {
     const { outbox, log, nowMs } = this.#context;
-    // A member that hears of a chosen slot needs its entry.
+    // Send any delayed entries first, so that no follower hears of a chosen slot without getting its entry.
     this.release();
     const nonce = this.#context.nextNonce();
     this.#heartbeatAtMs = nowMs;
@@ -249,7 +252,7 @@ export class Replication {
     if (due) this.#leader.reconfiguration.phaseOne?.askAgain();
     if (due) this.heartbeat();
     else if (this.#owesAnnouncement) this.#announce();
-    // A write that finds the leader idle has nothing to share a message with, so let the fastest quorum decide it.
+    // When idle, send the next write to all followers at once. It has no other writes to share a message with.
     if (this.#leader.backlog.unchosenBytes === 0) this.#thrift.release(this.#phaseTwo.nextSlot);
     for (const progress of this.#followers.all()) if (nowMs >= this.#probeAtMs(progress)) this.#probe(progress);
   }
@@ -268,8 +271,8 @@ export class Replication {
   }
 
   /**
-   * A slow link looks like one that has lost something, so a timeout sends no entry again. An empty accept follows the
-   * others instead. It calls no unacknowledged slot chosen, so the member answers with an acknowledgement or a gap.
+   * Asks a member what has arrived, by sending an empty accept that it answers with an acknowledgement or a gap. We do
+   * not simply resend the entries after a timeout, because the link may only be slow.
    */
   #probe(progress: Progress): void {
     const { log, outbox, nowMs } = this.#context;
@@ -301,8 +304,8 @@ export class Replication {
   }
 
   /**
-   * Tells the followers what is chosen. A thrifty leader uses an accept, which may be empty, because that needs no
-   * reply if all that was sent is chosen.
+   * Tells the followers which slots are chosen. Where possible it sends an empty accept instead of a heartbeat, because
+   * followers reply to every heartbeat, but not to an empty accept that calls all earlier slots chosen.
    */
   #announce(): void {
     if (!this.#savesHeartbeats) return void this.heartbeat();

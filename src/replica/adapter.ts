@@ -21,7 +21,9 @@ export const COMMAND = { start: 1, execute: 2, shrink: 3, openSession: 4 };
 
 export type UserResult = Refusal | { readonly type: "applied"; readonly outcome: Uint8Array };
 
-/** The size that every rejection counts with in a session, in parts of 64 bytes. The largest rejection fits. */
+/**
+ * The size that a session counts for the result of any rejected command, in units of 64 bytes. The largest one fits.
+ */
 const REJECTION_PARTS = 32;
 /** Members compare state hashes this long after a change, times the state's size in MB, so that hashing stays cheap. */
 const COMPARE_MS = 1_000;
@@ -99,7 +101,7 @@ export class UserState extends ReplicatedState<UserResult> {
     return { ...super.memory, heap: super.memory.heap + this.#table.state.weight };
   }
 
-  /** The user's state may hold deadlines that the engine cannot see. */
+  /** Keeps log time advancing while nobody writes, because the user's state may hold deadlines that we cannot see. */
   override get hasDeadlines(): boolean {
     return this.started;
   }

@@ -50,7 +50,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   readonly #writer = new ByteWriter(16 * 1024);
   /** The commands that wait for a session or for room in its window, and the functions that send them. */
   readonly #waiting = new Map<Call, (session: Session) => void>();
-  /** The queries that have passed their barrier, and wait for the end of a pause. */
+  /** Queries that are ready to run, but wait because earlier ones have used up `QUERY_BUDGET_MS`. */
   readonly #due = new Map<Call, () => unknown>();
   #queriedMs = 0;
   #session: Session | null = null;
@@ -139,13 +139,14 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       });
     };
     return await this.run(options, body.length, (call) => {
-      // Only the same number in the same session makes a repetition safe (rule 22, exactly once).
+      // Resend a command that may have run only with its original session and sequence number, by which the cluster
+      // recognizes the duplicate (rule 22, exactly once).
       if (call.mayHaveRun)
         return session === this.#session ? send(call, session) : call.fail(new SynodError("SYNOD_ERR_SESSION_EXPIRED"));
       call.onEnd = () => this.#waiting.delete(call) || release();
       this.#waiting.set(call, (current) => {
-        // Check the signal again: one that several calls share aborts the older ones first, which makes room for this
-        // call before its own listener has run.
+        // Check the signal again. If several calls share it, aborting an older call makes room for this one before this
+        // call's own abort listener has run.
         if (options.signal?.aborted) return call.fail(options.signal.reason);
         session = current;
         sequence = session.take().sequence;
@@ -155,7 +156,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
     });
   }
 
-  /** The next command opens a new session. */
+  /** Drops the session, so that the next command opens a new one. */
   forgetSession(): void {
     this.#session = null;
   }

@@ -51,7 +51,10 @@ export interface Machine<State = unknown, Command = never, Result = unknown, Q =
   /** Changes a draft of the state, and returns the command's result. If it throws, the old state stays. */
   apply(state: State, command: Command, context: ApplyContext): Result;
   readonly queries?: Q;
-  /** Raise it whenever `apply` changes, and keep the old behaviour for older versions. From 1 to 65,535. Default: 1. */
+  /**
+   * The version of the machine's code. Raise it whenever `apply` changes, and keep the old behaviour for older
+   * versions. From 1 to 65,535. Default: 1.
+   */
   readonly version?: number;
   readonly snapshots?: Snapshots<NoInfer<State>, Part>;
 }

@@ -155,7 +155,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
       start: (again) => this.#startMember(again),
       stopped: (cause) => {
         this.#setLeader(null);
-        // The empty member may join another cluster, where the session's id is somebody else's.
+        // Drop the session after a reset. The member may join another cluster, where that id belongs to somebody else.
         if (cause === "reset") this.#calls.forgetSession();
       },
       warn: (error) => this.#warn(fromErrorBody(toErrorBody(error))),

@@ -14,7 +14,7 @@ const LASTING = new Set(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_LEFT"]);
 /** One call, from its first attempt to its end. Its methods do nothing after that. */
 export interface Call {
   readonly isOpen: boolean;
-  /** While it is set, a failure of the call says that its outcome is unknown. */
+  /** Whether an attempt may have been executed. If so, a failure of the call is reported as an unknown outcome. */
   mayHaveRun: boolean;
   /** Runs once, however the call ends. */
   onEnd?(): void;

@@ -9,7 +9,7 @@ import { Decoder } from "./state/encoding.ts";
 import { badData, copy, isContainer, kindOf } from "./state/plain-data.ts";
 import { type FrozenState, piecesOf, State, synchronously } from "./state/state.ts";
 
-/** Both methods run in the middle of a member's work, and must not throw. */
+/** Callbacks for state changes and warnings. They run in the middle of a member's work, and must not throw. */
 export interface MachineObserver {
   changed?(): void;
   warning?(error: SynodError): void;
@@ -113,7 +113,7 @@ function* writePieces(writer: ByteWriter, pieces: Iterable<Uint8Array>): Generat
     }
 }
 
-/** The error for a function of the user that threw, and that has no caller to tell. */
+/** The warning for a user's function that threw where no call can fail for it, such as `snapshots.save`. */
 export function failureOf(what: string, cause: unknown, advice: string): SynodError {
   const message = `${what} failed (${describe(cause).message}). ${advice}`;
   return Object.assign(new SynodError("SYNOD_ERR_CALLBACK", message), { cause });

@@ -8,7 +8,7 @@ export interface Bound {
 
 const BOUNDS = new Map<string, { value: number; readonly usual: number; readonly least: number }>();
 
-/** `least` is the smallest value with which the code must still be correct and make progress. */
+/** Declares a `Bound`. `least` is the smallest value with which the code must still be correct and make progress. */
 export function bound(name: string, usual: number, least = 1): Bound {
   if (BOUNDS.has(name)) throw new RangeError(`two bounds are named ${name}`);
   const made = { value: usual, usual, least };

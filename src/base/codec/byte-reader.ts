@@ -88,7 +88,7 @@ export class ByteReader {
 
   /** A view of the next `length` bytes. */
   raw(length: number): Uint8Array {
-    // Creating a view costs far more than reading a few bytes.
+    // Share one empty array, because creating a view costs far more than reading a few bytes.
     if (length === 0) return NO_BYTES;
     const at = this.#advance(length);
     return this.#bytes.subarray(at, at + length);

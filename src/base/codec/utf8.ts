@@ -14,7 +14,7 @@ export function utf8(text: string): Uint8Array {
   return bytes;
 }
 
-/** Null if the bytes are not valid UTF-8. */
+/** Decodes UTF-8. Null if the bytes are not valid UTF-8. */
 export function fromUtf8(bytes: Uint8Array): string | null {
   try {
     return decoder.decode(bytes);

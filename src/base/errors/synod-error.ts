@@ -9,7 +9,7 @@ export interface ErrorBody {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-/** This symbol is shared by every loaded copy of this package. */
+/** Marks a `SynodError`, so that `instanceof` works across all loaded copies of this package. */
 const BRAND = Symbol.for("synod.SynodError");
 
 /** An error with a code from the error table. The message defaults to the one in the table. */
@@ -51,7 +51,7 @@ export class SynodError extends Error {
     return ERRORS[this.code];
   }
 
-  /** `JSON.stringify` would otherwise leave out the message. */
+  /** The error as JSON, including the message, which `JSON.stringify` would otherwise leave out. */
   toJSON(): ErrorBody & { readonly key: string | undefined } {
     return { ...this.toBody(), key: this.key };
   }

@@ -40,17 +40,17 @@ export function fieldPath(path: string, name: string): string {
   return path === "" ? name : `${path}.${name}`;
 }
 
-/** The same check with this schema. */
+/** Attaches a JSON Schema to `check`, for the OpenAPI document. */
 export function described<T>(schema: Schema | undefined, check: Check<T>): Check<T> {
   return Object.assign(check.bind(undefined), { schema });
 }
 
-/** The same check, with an explanation for the readers of the OpenAPI document. */
+/** Adds a description to the schema of `check`, for the readers of the OpenAPI document. */
 export function about<T>(description: string, check: Check<T>): Check<T> {
   return described(check.schema && { description, ...check.schema }, check);
 }
 
-/** The same check, with a name in the OpenAPI document. */
+/** Adds a title to the schema of `check`, which names it in the OpenAPI document. */
 export function titled<T>(title: string, check: Check<T>): Check<T> {
   return described(check.schema && { title, ...check.schema }, check);
 }

@@ -31,11 +31,11 @@ export function parseJson(json: string | Buffer, { maxParts = MAX_JSON_PARTS, re
     // `JSON.parse` calls a reviver recursively, so deep nesting overflows the stack.
     if (error instanceof RangeError) throw badRequest("The JSON is nested too deeply.");
     if (!(error instanceof SyntaxError)) throw error;
-    // V8's message can quote the text, which may hold a secret. Not every message names a place.
+    // Report only the line and column, if V8 gives them, because its message can quote JSON that holds a secret.
     const [, line, column] = /\(line (\d+) column (\d+)\)$/.exec(error.message) ?? [];
     throw badRequest(`The JSON is malformed${line === undefined ? "" : ` at line ${line}, column ${column}`}.`);
   }
-  // Of two fields with one name, `JSON.parse` silently keeps the second. The first could be a guard.
+  // Refuse duplicate fields, because `JSON.parse` silently drops the first, which could be the condition of a write.
   if (fieldsInValue(value) < written) throw badRequest(`The JSON has ${repeatedField(json)} twice in one object.`);
   return value;
 }
@@ -65,7 +65,7 @@ function fieldsInText(text: Buffer, maxParts: number): number {
   return fields;
 }
 
-/** Counts without recursion, because a document can be deeper than the stack. */
+/** Counts the fields of all objects in a document. It avoids recursion, because nesting can exceed the stack. */
 function fieldsInValue(document: unknown): number {
   let fields = 0;
   const values = [document];

@@ -15,7 +15,7 @@ export function refuseWindows(reason: string): void {
   );
 }
 
-/** `range` names the oldest release of each major version. A later major version may start too. */
+/** Whether this Node.js version is supported. `range` names the oldest release of each major; later majors pass too. */
 function isSupported(version: string, range: string): boolean {
   const numbersOf = (release: string) => release.match(/\d+/g)?.map(Number) as [major: number, minor: number];
   const [major, minor] = numbersOf(version);

@@ -23,7 +23,8 @@ function withSource(trace: string, frame: NodeJS.CallSite): string {
     const source = `${join(BUNDLE, entry.originalSource)}:${entry.originalLine + 1}`;
     return trace.replace(`${file}:${line}:${column}`, () => source);
   } catch {
-    // The process may be out of file descriptors. The error that is being reported matters more.
+    // Keep the unmapped trace if a source map cannot be read, as without file descriptors. The original error matters
+    // more.
     return trace;
   }
 }

@@ -6,7 +6,7 @@ import { SynodError } from "../errors/synod-error.ts";
 export const MAX_MESSAGE_BYTES = 4_096;
 const MAX_JSON_BYTES = 256 * 1024;
 
-/** Throws `SYNOD_ERR_BAD_REQUEST` if the report does not fit. Access rules are its only part without a bound. */
+/** Encodes a job's report. Throws `SYNOD_ERR_BAD_REQUEST` if it is too large, which only access rules can cause. */
 export function packMessage(report: object): string {
   const message = gzipSync(JSON.stringify(report), { level: 9 }).toString("base64");
   if (message.length <= MAX_MESSAGE_BYTES) return message;
@@ -16,7 +16,7 @@ export function packMessage(report: object): string {
   );
 }
 
-/** Throws if the message is truncated, or unpacks to more than 256 KiB. */
+/** Decodes a job's report. Throws if the message is truncated, or unpacks to more than 256 KiB. */
 export function unpackMessage(message: string): unknown {
   return JSON.parse(gunzipSync(Buffer.from(message, "base64"), { maxOutputLength: MAX_JSON_BYTES }).toString());
 }

@@ -24,12 +24,12 @@ export interface CatchUpOptions extends ChangeOptions {
   readonly replaces?: string;
   /** How long to wait for the learner to catch up, in milliseconds. */
   readonly waitMs: number;
-  /** Hears after each poll how many slots the learner lacks. */
+  /** Called after each poll with the number of slots that the learner still lacks. */
   readonly onBehind?: (slots: number) => void;
 }
 
 export interface AdminClientOptions {
-  /** Default: no retries. */
+  /** How to retry transient failures. Default: no retries. */
   readonly retry?: RetryOptions;
   /** The cluster's keys. Absent or null if it has none. */
   readonly keys?: KeyRing | null;
@@ -131,12 +131,12 @@ export class AdminClient {
     for (;;) {
       const known = await this.members();
       const learner = known.members.find((member) => member.id === id);
-      // `nextJoinStep` sees only the learner that the caller has named, so that its step never touches another learner.
+      // Pass only the named learner to `nextJoinStep`, so that the step it returns never affects another learner.
       const step = nextJoinStep({ id, name, address, bootstrapped: true }, learner === undefined ? [] : [learner]);
       if (step.type === "wasRemoved" && this.isConclusive(known))
         throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `${name} was removed before it could be promoted.`);
       if (typeof learner?.behind === "number") onBehind?.(learner.behind);
-      // Promoting a voter again is harmless, and resolves when its earlier promotion is done.
+      // Promote even if the member already votes. That is harmless, and waits until the earlier promotion is complete.
       const promoted = step.type === "promote" || step.type === "done" ? await this.#tryPromote(id, options) : null;
       if (promoted !== null) return promoted;
       if (performance.now() >= untilMs) {
@@ -150,7 +150,7 @@ export class AdminClient {
     }
   }
 
-  /** Null when the learner has fallen behind again. */
+  /** Promotes a learner. Returns null if the cluster refuses because the learner has fallen behind again. */
   async #tryPromote(id: string, options: ChangeOptions & { readonly replaces?: string }): Promise<Members | null> {
     try {
       return await this.promote(id, options);

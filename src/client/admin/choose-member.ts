@@ -45,7 +45,7 @@ async function participates(url: string): Promise<boolean> {
   return status !== null && status.cluster !== null && status.fence === null && status.role !== "removed";
 }
 
-/** Null if there is no response. */
+/** Whether the member at `url` reports that it is ready. Null if it does not respond. */
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
   const call = { method: "GET", url: new URL("/readyz", url), timeoutMs: SLOWEST_CONNECTION_MS, signal } as const;
   const answer = await exchange(call).catch(() => null);

@@ -50,7 +50,7 @@ export async function followStream(options: FollowOptions): Promise<void> {
       maxBufferSize: MAX_PENDING_CHARS,
       onEvent: ({ id = "", event = "message", data }) => onEvent({ id, type: event, data }),
       onError(error) {
-        // The standard says to ignore the other errors, such as an unknown field.
+        // Only an oversized event ends the stream. The SSE standard says to ignore errors such as unknown fields.
         if (error.type === "max-buffer-size-exceeded") throw error;
       },
     });
@@ -64,7 +64,7 @@ export async function followStream(options: FollowOptions): Promise<void> {
       burst = 0;
     }
   } catch {
-    // The caller connects again, whatever has ended the stream.
+    // Ignore the error, because the caller reconnects regardless of what ended the stream.
   } finally {
     clearTimeout(idle);
     over.abort();

@@ -38,7 +38,7 @@ export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptio
   let calls = 0;
   const client = new AdminClient(() => urls[calls++ % urls.length] ?? "", { retry, keys });
   const { members: recorded } = await client.members();
-  // A single member cannot tell whether the others can reach it.
+  // Require more than one URL, because only a peer can confirm that a member is reachable at its new address.
   if (members.length === 1 && recorded.length > 1)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "Give the URLs of the other members, too. Nothing was changed.");
   for (const { id, address } of members) {
@@ -97,7 +97,7 @@ async function requireReach(urls: readonly string[], members: readonly MemberInf
   }
 }
 
-/** A member accepts only host names that it knows, but it would only learn the new names from this command. */
+/** The error for a member that refuses a request because it does not know its new host name yet. */
 function newName(url: string, urls: readonly string[]): SynodError {
   const names = urls.map((one) => new URL(one).hostname).filter((name) => isIP(name.replace(/^\[|\]$/g, "")) === 0);
   return new SynodError(

@@ -13,7 +13,7 @@ import { untilSuccess, type RetryOptions } from "../until-success.ts";
 const AGAIN_MS = 100;
 /** How long to wait for the cluster when the caller does not wait for the lock, in milliseconds. */
 const ANSWER_MS = 10_000;
-/** How long a caller that has given up waits for `cancelGrant`, and how long that goes on without it in an outage. */
+/** How long an abandoned `acquire` waits for `cancelGrant`, and how long that keeps retrying in the background. */
 const CANCEL_WAIT_MS = 1_000;
 const CANCEL_RETRY_MS = 30_000;
 
@@ -75,12 +75,13 @@ export async function giveUp(context: LeaseContext, place: Place): Promise<void>
   // A lost lease is revoked too, because it may still exist and block the waiters. The caller does not wait for that,
   // because the cluster is probably unreachable.
   if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
-  // Other locks have borrowed this lock's lease. The last of them ends it.
+  // If other locks have borrowed this lock's lease, `close` keeps it alive until the last of them is released.
   if (!shared) void lease.close();
   const left = untilSuccess({ clock, signal: lease.lost }, () => contender.leave())
     .catch(() => lease.keys.free(contender.key))
     .then(() => void (lease.closing.aborted && lease.close()));
-  // The key lives as long as the lease, so the attempts go on after the caller has stopped waiting.
+  // Wait only briefly for the lock's key to be deleted. The retries continue in the background, because the key would
+  // otherwise block the lock for as long as the lease lives.
   await atMost(clock, END_TIMEOUT_MS, left);
 }
 
@@ -159,8 +160,8 @@ function renewWhileGate(context: LeaseContext, options: LeaseOptions): Gate {
 }
 
 /**
- * Errors after which a contender can rejoin the queue. Its lease exists already if an attempt with an unknown outcome
- * granted it, and somebody has deleted the key since.
+ * Whether the error means that a contender has lost its place, and can rejoin the lock's queue. `LEASE_EXISTS` counts:
+ * an attempt with an unknown outcome granted the lease, and somebody has deleted the key since.
  */
 function isLoss(error: unknown): boolean {
   return (

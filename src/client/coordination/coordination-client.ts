@@ -27,7 +27,10 @@ export interface CoordinationClient {
     value: Bytes,
     options: WriteOptions & { readonly lease: LeaseId; readonly guards: readonly LockGuard[] },
   ): Promise<unknown>;
-  /** Resolves at the first change of a leased key after a revision that `matters`. Rejects with the signal's reason. */
+  /**
+   * Resolves when a leased key in `range` has a change after revision `after` for which `matters` returns true. Rejects
+   * with the signal's reason.
+   */
   untilChanged(
     range: RangeName,
     after: number,

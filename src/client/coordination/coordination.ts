@@ -16,19 +16,19 @@ import { RegisteredKey, type RegisterOptions } from "./registration.ts";
 /** How long a client that has drained waits for its leases to be revoked. After that, they expire. */
 const RELEASE_MS = 2_000;
 /**
- * The write that joins a lock's queue overtakes the client's other calls, and its TTL counts while it is under way. In
- * a burst of thousands of locks, more such writes would only use up their TTLs, and delay the writes of the holders.
+ * How many writes that join a lock's queue may be in flight at once. Each overtakes the client's other calls, and its
+ * lease's TTL is already running. Thousands at once would use up their TTLs, and delay the writes of lock holders.
  */
 const CONCURRENT_JOINS = 128;
 
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
   readonly lifeCycles: LifeCycleTracker;
-  /** For each job, the open calls of `oncePerTick`. They listen for the times of later ones. */
+  /** For each job, a listener for each open `oncePerTick` call. A new call passes its tick's time to all of them. */
   readonly ticks = new Map<string, Set<(at: number) => void>>();
   readonly #context: LeaseContext;
 
-  /** `onRetry` hears of each error that is waited out. */
+  /** `onRetry` is called with each error that is retried instead of thrown. */
   constructor(client: CoordinationClient, clock: Clock, onRetry: (error: SynodError) => void = () => {}) {
     this.lifeCycles = new LifeCycleTracker(clock, onRetry);
     const { closed } = this.lifeCycles;
@@ -54,7 +54,7 @@ export class Coordination {
     throw new SynodError("SYNOD_ERR_NO_SUCH_LEASE", "This client does not renew that lease. Get one from keepLease.");
   }
 
-  /** Ends all leases, but not before all functions have returned: a lock must outlast the work that it protects. */
+  /** Ends all leases once the functions under locks have returned, because a lock must outlast the work it protects. */
   async close(): Promise<void> {
     const { clock, closed } = this.#context;
     await this.lifeCycles.drain();

@@ -23,8 +23,8 @@ export class Group {
   readonly #signal: AbortSignal;
   #offer: Offer;
   /**
-   * The workers whose keys had `stayed` set in the last round. This can differ from our own offer, because the write of
-   * an offer can fail, or be overtaken by an older write.
+   * The workers whose keys had `stayed` set (in the group for one TTL) at the last assignment. Our own key can differ
+   * from `#offer`, because a write can fail, or be overtaken by an older one.
    */
   #stayers: readonly LeaseId[] = [];
 
@@ -35,7 +35,10 @@ export class Group {
     this.#signal = signal;
   }
 
-  /** Reports a worker's share now, and in each later round, until the signal is aborted. Waits out any outage. */
+  /**
+   * Calls `onShare` with the worker's partitions, now and after each reassignment, until the signal is aborted. Waits
+   * out any outage.
+   */
   follow(worker: Lock, onShare: (partitions: readonly string[]) => void): Promise<void> {
     const { clock, events, watchHost } = this.#raw.calls;
     const signal = this.#signal;
@@ -51,7 +54,8 @@ export class Group {
           if (last === undefined) continue;
           round = last.revision;
           const share = (await this.#sharesAt(round)).get(worker.lease.id);
-          // Without a share, the worker's key is gone. The check makes its functions see a lost lock, not a handover.
+          // A worker that is missing from the assignment has lost its key. Check its lock, so that its partitions'
+          // functions see a lost lock and not an orderly handover.
           if (share === undefined) await worker.check();
           else if (!signal.aborted) onShare(share);
         }
@@ -77,7 +81,10 @@ export class Group {
     }
   }
 
-  /** Rewrites the worker's key, which begins a round. Resolves with a lower bound of that write's revision. */
+  /**
+   * Rewrites the worker's key, which makes all workers recompute the assignment. Resolves with a lower bound of that
+   * write's revision.
+   */
   async #beginRound(worker: Lock): Promise<number> {
     const signal = this.#signal;
     const { revision } = await this.#raw.range({ key: worker.key }, { limit: 1, only: "count", signal });

@@ -17,8 +17,8 @@ import type { HeldScope } from "./locked-task.ts";
 /** A lock that this process holds. */
 export interface LockHandle {
   /**
-   * Aborted when the work must stop: the lock is lost, the call's signal is aborted, or the client closes. A tick may
-   * finish, so only a loss or the limit of `close` aborts its signal.
+   * Aborted when the work must stop: the lock is lost, the call's signal is aborted, or the client closes. A job of
+   * `oncePerTick` may finish, so only a lost lock or the timeout of `close` aborts its signal.
    */
   readonly signal: AbortSignal;
   /** The state at this moment. Read it from the handle each time, because destructuring copies it. */
@@ -45,7 +45,7 @@ export interface LockHandle {
   proclaim(value: string, options?: CallOptions): Promise<void>;
 }
 
-/** Add fields with `Object.assign`. A spread would freeze `state`. */
+/** Builds the public handle of a lock. Extend it with `Object.assign`, because a spread would freeze `state`. */
 export function lockHandle<V>(lock: Lock, { ended, task, tracer }: HeldScope<V>): LockHandle {
   return {
     signal: ended,

@@ -113,7 +113,9 @@ export class Lock {
     if ((await this.#place.contender.seenAt(this.lost, options).catch(() => {})) === null) this.#gone();
   }
 
-  /** Somebody can delete the key or revoke its lease. The next waiter then takes the lock at once. */
+  /**
+   * Watches the lock's key, because the next waiter gets the lock at once if somebody deletes it or revokes its lease.
+   */
   async #watch(): Promise<void> {
     const { clock, onRetry } = this.#context;
     const over = new AbortController();

@@ -23,7 +23,7 @@ export interface Attempt {
 const OUTCOMES = ["unknown", "success", "failure"] as const;
 
 export interface TickRecord extends Attempt {
-  /** It stays unknown if the run is interrupted. */
+  /** How the run ended. It stays "unknown" if the run is interrupted. */
   readonly outcome: (typeof OUTCOMES)[number];
   readonly savedAt: number;
   readonly by: string;
@@ -85,7 +85,7 @@ export class LastTick {
     this.#periodMs = periodMs;
     this.#lock = lock;
     this.#scope = scope;
-    // The record is not under `name/`, because etcd's clients would take it for a lock holder that never leaves.
+    // Keep the record of the last run outside `name/`, where etcd's clients would take it for a permanent lock holder.
     this.#key = ownKey(`${lock.name}.last-tick`);
   }
 

@@ -11,9 +11,10 @@ import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
 
 /**
- * Fractions of the TTL, counted from when the last acknowledged renewal was sent. The cluster does not end the lease
- * before the whole TTL is over, and its holder must learn of the loss a tenth of the TTL earlier. The rest of the
- * margin is for late timers and for clocks that run at different speeds.
+ * When to renew a lease, and when to treat it as lost. Both are fractions of the TTL, counted from when the last
+ * acknowledged renewal was sent. The cluster does not end the lease before the whole TTL is over, and its holder must
+ * learn of the loss a tenth of the TTL earlier. The rest of the margin is for late timers and for clocks that run at
+ * different speeds.
  */
 const RENEW_AFTER = 1 / 3;
 const LOST_AFTER = 0.85;
@@ -23,7 +24,7 @@ const REPEAT_AFTER = 1 / 6;
 /** After a pause, a renewal must confirm the lease within this fraction of the TTL. */
 const CONFIRM_WITHIN = 1 / 5;
 
-/** One error for all locks: capturing a stack takes longer than taking a free lock. */
+/** The abort reason of a released lock. All locks share it, because capturing a stack costs more than taking a lock. */
 export const RELEASED = new SynodError(
   "SYNOD_ERR_LOCK_LOST",
   "The lock was released, because its function has returned.",
@@ -40,7 +41,7 @@ export interface LeaseContext {
   readonly pauses: PauseDetector;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
-  /** Hears of each error that is waited out. */
+  /** Called with each error that is retried instead of thrown. */
   readonly onRetry: (error: SynodError) => void;
   /** The leases that are being renewed. */
   readonly leases: Map<LeaseId, KeptLease>;
@@ -80,7 +81,7 @@ export class KeptLease {
   #revoked: Promise<unknown> | null = null;
   #cancelRenewal: () => void = () => {};
   #cancelLoss: () => void = () => {};
-  /** The last grant or renewal that was acknowledged. Before `#isAcknowledged`, the one that is awaited. */
+  /** When the last acknowledged grant or renewal was sent. Until there is one, when the pending request was sent. */
   #sent = NEVER_SENT;
   #isAcknowledged = false;
   #over = false;
@@ -192,7 +193,7 @@ export class KeptLease {
    */
   async end(): Promise<void> {
     this.#stop();
-    // No later lease gets this random id, so a duplicate of the revocation finds nothing to end.
+    // A revocation is safe to repeat, because lease ids are random, so no later lease will have this one.
     const options = { timeoutMs: END_TIMEOUT_MS, isIdempotent: true } as const;
     await (this.#revoked ??= this.#context.client.revokeLease(this.id, options).catch(() => {}));
   }

@@ -11,7 +11,7 @@ const REMIND_MS = 60_000;
 export interface Holder {
   readonly name: string;
   readonly isLeading: boolean;
-  /** Whether somebody waits for its lock. Never rejects. */
+  /** Whether another contender waits for this holder's lock. Never rejects. */
   blocksOthers(): Promise<boolean>;
 }
 
@@ -80,7 +80,7 @@ export class LifeCycleTracker {
     if (this.closing.aborted) this.#advance();
   }
 
-  /** Makes a drain wait for `step` as it waits for a function. The step must not reject. */
+  /** Makes the client's drain wait for `step`, as it does for a function under a lock. `step` must not reject. */
   delayDrain(step: Promise<void>): void {
     this.#delays += 1;
     void step.finally(() => {
@@ -89,14 +89,14 @@ export class LifeCycleTracker {
     });
   }
 
-  /** Takes no new work. Resolves when all functions have returned, or at the limit. */
+  /** Stops taking new locks. Resolves when all functions under locks have returned, or when `limitDrain` expires. */
   async drain(): Promise<void> {
     this.#closing.abort(new SynodError("SYNOD_ERR_CLOSED"));
     this.#advance();
     await untilAborted(this.#drained.signal);
   }
 
-  /** Gives up the functions that still run after this time. The earliest limit counts. */
+  /** Makes `drain` stop waiting for running functions after `timeoutMs`. Of several deadlines, the earliest counts. */
   limitDrain(timeoutMs: number): void {
     const cancel = this.#clock.schedule(timeoutMs, () => this.close());
     onAbort(this.#drained.signal, cancel);

@@ -13,7 +13,7 @@ import type { LifeCycleTracker } from "./life-cycle-tracker.ts";
  */
 export type HoldState = "waiting" | "holding" | "draining" | "lost" | "released";
 
-/** Only a registration comes back after a loss. A leader begins a new life cycle, with a new token. */
+/** The allowed state transitions. Only a registration goes from `lost` back to `holding`; a lock starts afresh. */
 const NEXT: Readonly<Record<HoldState, readonly HoldState[]>> = {
   waiting: ["holding", "released"],
   holding: ["draining", "lost", "released"],
@@ -26,7 +26,7 @@ const NEXT: Readonly<Record<HoldState, readonly HoldState[]>> = {
 export class LifeCycle {
   /** The name of the lock or the registered key, with its namespace. */
   readonly name: string;
-  /** Ends the wait, or begins the drain. */
+  /** Once aborted, it ends the wait for the lock or, if the lock is held, asks its function to finish. */
   readonly stop: EitherSignal;
   readonly #lifeCycles: LifeCycleTracker;
   readonly #forget: () => void;
@@ -40,8 +40,8 @@ export class LifeCycle {
   }
 
   get state(): HoldState {
-    // The signal is checked here, not in a listener, because the function's own abort listeners could run first and ask
-    // for the state.
+    // Check the stop signal here and not in a listener, because the application's own abort listeners could run first
+    // and read `state`.
     if (this.stop.signal.aborted) this.#enter("draining");
     return this.#state;
   }

@@ -4,9 +4,9 @@ import { type LeaseId, NO_LEASE } from "../../store/records.ts";
 import { ownKey } from "../own-keys.ts";
 
 /**
- * The lock that a key holds or waits for; null for any other key. A contender's key is the name, a slash and the id of
- * its own lease. Ours end with synod's suffix. etcd's clients write that id with a sign, and some in decimal. Without
- * `lease`, as for a guard, the form of the key decides.
+ * The name of the lock that `key` holds or waits for; null if it is not a lock key. A lock key is `NAME/LEASE_ID`, to
+ * which synod's client appends `~synod`. etcd's clients write the id as signed hex or as decimal. If `lease` is given,
+ * the id must match it. Otherwise only the form of the key is checked.
  */
 export function lockNameOf(key: Uint8Array | string, lease?: LeaseId): string | null {
   if (lease === NO_LEASE) return null;

@@ -17,7 +17,7 @@ export interface Queue<T> {
   readonly lock: string;
   /** Set if the lock belongs to a semaphore or to a group of workers. */
   readonly part: RecipePart | null;
-  /** How many may hold it at once. */
+  /** How many contenders may hold the lock at once. */
   readonly limit: number;
   /** The holders, and then the waiters. */
   readonly contenders: readonly T[];
@@ -44,7 +44,7 @@ export function queueOf<T extends Leased>(lock: string, items: readonly T[]): Qu
   return { lock, part, limit, contenders, holders: contenders.slice(0, limit), waiters: contenders.slice(limit) };
 }
 
-/** Finds the first other plain locks that have the lease of a contender, as those of `withLocks` do. */
+/** Returns a function that lists up to `MAX_COMPANIONS` other plain locks on a lease, as `withLocks` takes them. */
 export function companionsIn(queues: readonly Queue<Leased>[]): (lock: string, lease: LeaseId) => string[] {
   const locks = new Map<LeaseId, Set<string>>();
   for (const { lock, contenders } of queues.filter(({ part }) => part === null)) {

@@ -12,13 +12,13 @@ import { ownKey } from "../own-keys.ts";
 import { noOtherSemaphore, otherLimit, queueName } from "./semaphore-limit.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
-/** The write that joins a queue also returns a few keys of it. That usually saves a read. */
+/** A read of a few keys in a lock's queue. It is part of the transaction that joins, and usually saves a request. */
 const SHORT_QUEUE = { type: "range", revision: 0, limit: 8, only: "keys", leasedOnly: true } as const;
 
 export interface ContenderOptions {
   /** The name of the lock or election. */
   readonly name: string;
-  /** How many contenders may hold it at once. */
+  /** How many contenders may hold the lock at once. */
   readonly limit: number;
   /** The value of the key, which others can read. */
   readonly value: string;
@@ -31,7 +31,7 @@ export interface ContenderOptions {
 
 /** The contenders directly ahead of another in the queue. */
 interface Ahead {
-  /** In order. If they are fewer than the limit, there are no others. */
+  /** The contenders ahead, oldest first. If there are fewer than the lock's limit of holders, the list is complete. */
   readonly others: readonly RangeItem[];
   /** The store revision at which this was read. */
   readonly revision: number;
@@ -131,7 +131,7 @@ export class Contender {
    */
   async leave(): Promise<void> {
     await this.#findEarlierAttempt({});
-    // This is not a guarded delete, which would be slower. It does not matter here who deleted the key.
+    // Use a plain compare instead of the slower fenced write, because it does not matter if the key is gone already.
     const key = keyOf(this.key);
     const success = [{ type: "delete", ...oneKey(key), returnPrevious: false }] as const;
     if (this.#revision !== 0)
@@ -183,7 +183,8 @@ export class Contender {
       (error: unknown) => (error instanceof SynodError && error.outcomeUnknown) || earlier,
     );
     const { succeeded, repeated, results, revision } = await writing;
-    // A condition fails if others have another limit, or an earlier contender on this lease could not delete the key.
+    // The transaction fails if others use the name with another limit of holders, or if an earlier contender on this
+    // shared lease left the key behind. In the second case, take that key over.
     this.#revision = succeeded ? revision : shared ? await this.#readRevision() : 0;
     if (this.#revision === 0) throw otherLimit(name, limit);
     const [, range] = results;
@@ -229,7 +230,7 @@ export class Contender {
   /** Returns null if this contender's key does not exist. */
   async #readAhead(consistency: Consistency, signal: AbortSignal): Promise<Ahead | null> {
     const upTo = this.#revision;
-    // With twice the limit, a waiter far back in the queue usually needs no further read until its turn.
+    // Read twice as many keys as there can be holders, so that a waiter usually needs no further read until its turn.
     const count = 2 * this.#options.limit;
     const { revision, queue } = await readQueue(this.#client, this.#queue, { consistency, signal, upTo, count });
     return queue.at(-1)?.createRevision === upTo ? { others: queue.slice(0, -1), revision } : null;

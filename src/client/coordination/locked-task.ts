@@ -16,16 +16,19 @@ export type HeldScope<V> = Scope<V> & { readonly task: LockedTask };
 export type Work<V, T> = (lock: Lock, scope: HeldScope<V>) => T | Promise<T>;
 
 export interface LockedTaskOptions extends AcquireOptions {
-  /** A drain does not abort the function's signal. Ticks need that, because an aborted job must be repeated. */
+  /**
+   * Lets the function finish during a drain, without aborting its signal. An aborted `oncePerTick` job must run again.
+   */
   readonly mayFinish?: boolean;
 }
 
 /** The time until the first warning of a function that outlives its lock, or of a possible deadlock. */
 const WARN_AFTER_MS = 2_000;
-/** After a function has failed, a healthy cluster answers a read within this time. */
+/** The timeout of the read that checks the lock after its function has failed. A healthy cluster answers in time. */
 const PROBE_MS = 2_000;
 /**
- * An outage explains a function's failure only for this long afterward, because a leader's function can run for months.
+ * A locked function's failure is blamed on a cluster outage only if it follows within this time. The limit is needed
+ * because a leader's function can run for months.
  */
 const RECENT_MS = 60_000;
 const MAX_CAUSES = 10;
@@ -49,7 +52,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   readonly #scope: Scope<V>;
   readonly #options: AcquireOptions;
   readonly #mayFinish: boolean;
-  /** Keeps the function from starting. An inner function also starts while the outer one drains. */
+  /** Once aborted, the locked function no longer starts. The drain of an outer lock does not abort it. */
   readonly #canceled: EitherSignal;
   #lock: Lock | null = null;
   #startMs = 0;
@@ -131,7 +134,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     return found !== null && found.queue.length > limit;
   }
 
-  /** Warns that the function still runs, in place of any earlier such warning. */
+  /** Schedules repeated warnings that the locked function still runs, and cancels any earlier schedule. */
   #remind(firstMs: number, advice: string): void {
     this.#stopReminding();
     this.#stopReminding = this.#scope.coordination.lifeCycles.remind(firstMs, () =>
@@ -141,8 +144,8 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
 
   async #wait(): Promise<Lock> {
     const { coordination, holders } = this.#scope;
-    // A deadlock needs somebody who nests locks against the order of their names, such as "a" inside "b". So only such
-    // waits can get a warning.
+    // Warn of a deadlock only if locks are nested out of name order, such as "a" inside "b". Every deadlock includes
+    // such a wait.
     const suspects = holders.filter(({ name }) => name >= this.name);
     const suspect = (): void => suspects.forEach((outer) => void this.#warnOfDeadlock(outer));
     const stopReminding = suspects.length > 0 ? coordination.lifeCycles.remind(WARN_AFTER_MS, suspect) : null;
@@ -188,12 +191,12 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
       const fenced = { ...scope, ...inside, ended, over: over.signal, task: this };
       const result = await this.#call(() => work(lock, fenced));
       await this.checkAfterRefusal();
-      // Work that blocked the event loop has not heard of a loss yet.
+      // Confirm that the lock is still held. If `work` blocked the event loop, a loss may not have been noticed yet.
       await lock.confirm();
       return result;
     } catch (error) {
       await this.#examine(error);
-      // After a loss, the work fails in many ways, such as with an `AbortError`. The caller gets one code for all.
+      // If the lock was lost, throw that loss, with the error of `work` (such as an `AbortError`) as its cause.
       if (loss === undefined) throw error;
       throw error === lock.lost.reason ? loss : Object.assign(loss, { cause: error });
     } finally {

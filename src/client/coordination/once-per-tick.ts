@@ -84,7 +84,10 @@ class Tick<V> {
     return this.#overtaken.signal;
   }
 
-  /** Tells the job's open ticks of this one, and hears of later ones until the returned function is called. */
+  /**
+   * Registers this tick among the job's open `oncePerTick` calls, so that a later tick can mark an earlier one as
+   * stale. Returns a function that unregisters it.
+   */
   join(jobs: Scope<V>["coordination"]["ticks"], name: string): () => void {
     const { at, everyMs, catchUp } = this.#schedule;
     const open = jobs.get(name) ?? new Set();

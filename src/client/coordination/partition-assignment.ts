@@ -1,14 +1,14 @@
 /** A worker, as the assignment sees it. */
 export interface Candidate<Id> {
   readonly id: Id;
-  /** The partitions that it can run. Their order does not matter. */
+  /** The partitions that the worker can run. Their order does not matter. */
   readonly partitions: readonly string[];
   readonly stayed?: boolean;
 }
 
 interface Share<Id> extends Candidate<Id> {
   readonly listed: ReadonlySet<string>;
-  /** Those that the worker already runs come first, so they move last. */
+  /** The worker's partitions. Those that it already runs come first, so rebalancing moves them last. */
   readonly assigned: string[];
 }
 
@@ -33,10 +33,10 @@ export function assign<Id>(
     if (owner === undefined) free.push({ partition, able: stayers.length > 0 ? stayers : able });
     else owner.assigned.push(partition);
   }
-  // Partitions that many workers list come last, where they can fill the gaps.
+  // Give each free partition to the least loaded worker that lists it, starting with those that the fewest list.
   for (const { partition, able } of free.sort((left, right) => left.able.length - right.able.length))
     able.reduce((least, share) => (surplus(share, least) < 0 ? share : least)).assigned.push(partition);
-  // Each move lowers the sum of the squared counts, so this ends.
+  // Rebalance. The loop ends, because each move lowers the sum of the workers' squared partition counts.
   while (moveOne(shares));
   return new Map(shares.map(({ id, assigned }) => [id, assigned]));
 }

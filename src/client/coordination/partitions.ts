@@ -67,7 +67,7 @@ export class PartitionWorker<V> {
       if (earlier?.stop.signal.aborted === false) continue;
       const stop = new EitherSignal(this.#scope.ended, this.#options.signal, lease.closing);
       const run = async (): Promise<void> => {
-        // The partition's earlier function may still run after it has lost its lock.
+        // Wait for this partition's previous run, whose function may still be running after losing its lock.
         await earlier?.done;
         await this.#keepRunning(partition, lease.id, stop.signal);
         if (this.#runs.get(partition)?.stop === stop) this.#runs.delete(partition);

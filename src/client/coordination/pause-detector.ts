@@ -1,6 +1,6 @@
 import type { Clock } from "../../base/time/clock.ts";
 
-/** How often to look at the clocks. It waits for nothing. */
+/** How often to check the clocks for a pause of the process. */
 const TICK_MS = 250;
 /** A tick that is this late means that the process did not run, or was too busy to notice anything. */
 const LATE_MS = 1_000;

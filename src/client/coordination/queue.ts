@@ -7,7 +7,7 @@ import { lockNameOf } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { NO_BOUNDS } from "../../api/selection.ts";
 
-/** The keys under `name/` that can begin with the id of a lease. */
+/** The range of a lock's queue: the keys under `name/` that could continue with a lease id (hex, perhaps negative). */
 export function queueRange(name: string): KeyRange {
   return { start: keyFromText(`${name}/-`), end: keyFromText(`${name}/g`) };
 }

@@ -21,7 +21,7 @@ export interface RecipePart {
 export interface Offer {
   /** The worker's option `value`. */
   readonly value: string;
-  /** The partitions that it can run. */
+  /** The partitions that the worker can run. */
   readonly partitions: readonly string[];
   /** The worker sets this once it has been in the group for one TTL. */
   readonly stayed?: true;

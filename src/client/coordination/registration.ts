@@ -36,7 +36,7 @@ export interface RegisterOptions extends LeaseOptions {
  * do not overwrite each other without end.
  */
 export class RegisteredKey extends LifeCycle {
-  /** Settles with the first write. */
+  /** Settles when the key's first write succeeds or fails for good. */
   readonly written: Promise<void>;
   /** Resolves when the last lease has ended. */
   readonly ended: Promise<void>;
@@ -50,7 +50,7 @@ export class RegisteredKey extends LifeCycle {
   #writing: Promise<unknown> = Promise.resolve();
   /** The lease of the last write that succeeded. The key can still have it after a loss. */
   #writtenWith: LeaseId | null = null;
-  /** The lease of the other registration that the last warning was about. */
+  /** The lease of the rival registration that last took over our key, so that we warn only once about each rival. */
   #rival = NO_LEASE;
 
   constructor(
@@ -94,7 +94,7 @@ export class RegisteredKey extends LifeCycle {
     return this.ended;
   }
 
-  /** Rejects when the registration is closed, or if its first write is refused. */
+  /** Keeps the key registered, with a new lease after each loss. Rejects on close, or if the first write is refused. */
   async #run(onWritten: () => void): Promise<never> {
     const { clock, onRetry } = this.#context;
     const { signal } = this.stop;
@@ -110,7 +110,7 @@ export class RegisteredKey extends LifeCycle {
     }
   }
 
-  /** Resolves when the lease is lost. */
+  /** Keeps the key written under `lease`, restoring it whenever it is deleted. Resolves when the lease is lost. */
   async #keep(lease: KeptLease, onWritten: () => void): Promise<void> {
     const { clock, onRetry } = this.#context;
     const over = new EitherSignal(this.stop.signal, lease.lost);
@@ -127,7 +127,7 @@ export class RegisteredKey extends LifeCycle {
     } finally {
       over.end();
       this.#lease = null;
-      // A lost lease may still live. Its key then stays until the next lease takes it over.
+      // Do not revoke a lost lease. If it still exists, it keeps the key registered until our next lease takes over.
       if (!lease.lost.aborted) await lease.end();
     }
   }
@@ -145,7 +145,7 @@ export class RegisteredKey extends LifeCycle {
       this.#yieldTo(owner);
     }
     await client.untilChanged(range, revision, signal).catch(async (error: unknown) => {
-      // If the quota allows no further watch, poll instead. Ending the lease would make a good key come and go.
+      // Poll if the watch quota is full. Throwing would end the lease and briefly unregister a healthy service.
       if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
       onRetry(error);
       await pause(clock, AGAIN_MS, signal);
@@ -159,7 +159,7 @@ export class RegisteredKey extends LifeCycle {
     this.#rival = rival;
   }
 
-  /** One write at a time, so that an old value never replaces a newer one. */
+  /** Writes the registered key. Writes run one at a time, so that an old value never replaces a newer one. */
   #write(options: WriteOptions): Promise<void> {
     const write = this.#writing.then(async () => {
       const [lease, value, { guards = [] }] = [this.#lease, this.#value, this.#options];
@@ -169,7 +169,8 @@ export class RegisteredKey extends LifeCycle {
         this.#writtenWith = lease.id;
         if (lease !== this.#lease || lease.lost.aborted) return;
         this.#stored = value;
-        // An update can arrive while the key is being restored. The next round writes it.
+        // Enter the state "holding" only if `update` has not changed the value meanwhile. Otherwise another write
+        // follows.
         if (value === this.#value) this.hold();
       } catch (error) {
         const { code } = error as SynodError;

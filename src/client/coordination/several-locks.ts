@@ -51,7 +51,7 @@ export async function withLocks<V, T>(
       } catch (error) {
         if (hasStarted) throw error;
         stop.signal.throwIfAborted();
-        // As with one lock, a loss during the wait only costs the place in the queue.
+        // If a lock was lost while we waited for the others, start over. That is impossible on the caller's own lease.
         if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
       }
     }

@@ -34,7 +34,7 @@ export interface View<Value> {
   readonly format: Pick<Format<Value>, "decode">;
 }
 
-/** Throws `SYNOD_ERR_BAD_VALUE`. */
+/** Converts a stored record to the caller's `Entry`. Throws `SYNOD_ERR_BAD_VALUE` if it does not fit the format. */
 export function entryOf<V>({ namespace, format }: View<V>, storedKey: Uint8Array, record: KeyRecord): Entry<V> {
   const { value, createRevision, modRevision, version } = record;
   const key = namespace.name(storedKey);

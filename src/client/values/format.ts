@@ -52,13 +52,13 @@ export const TEXT: Format<string> = {
   },
 };
 
-/** The caller may reuse its array before the write is sent. */
+/** Checks and copies a byte array, because the caller may reuse it before the write is sent. */
 const encodeBytes: Check<Uint8Array> = (value, path) => {
   if (value instanceof Uint8Array || Buffer.isBuffer(value)) return Buffer.from(value);
   throw wrong(path, "must be a byte array (Uint8Array)");
 };
 
-/** Unlike a plain byte array, a `Buffer` prints briefly and survives `JSON.stringify`. */
+/** The format for raw bytes. It returns `Buffer`s, which print briefly and survive `JSON.stringify`. */
 export const BYTES: Format<Uint8Array> = {
   encode: encodeBytes,
   operand: encodeBytes,
@@ -67,14 +67,14 @@ export const BYTES: Format<Uint8Array> = {
 
 export const ANY_JSON = jsonFormat<unknown>(undefined);
 
-/** With a schema, a value is written only if the same schema could read it back. */
+/** The format for JSON. With a schema, a value is written only if the same schema could read it back. */
 export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Value> {
   const parse = (json: string, refuse: (problem: string) => SynodError): Value => {
     let value: unknown;
     try {
       value = JSON.parse(json);
     } catch {
-      // The parser's message would quote the value, which may be a secret.
+      // Leave out the message of `JSON.parse`, because it quotes the value, which may be a secret.
       throw refuse("is not JSON");
     }
     return (schema === undefined ? value : validate(schema, value, refuse)) as Value;
@@ -114,7 +114,7 @@ function validate(schema: Schema<unknown>, given: unknown, refuse: (problem: str
   }
   if ("then" in verdict) {
     verdict.catch(() => {});
-    // zod also returns a promise if a transformation throws.
+    // A promise does not prove that the schema is asynchronous: zod also returns one if a transformation throws.
     throw refuse("cannot be checked: the schema is asynchronous, or it threw");
   }
   if (verdict.issues === undefined) return verdict.value;
@@ -125,7 +125,9 @@ function validate(schema: Schema<unknown>, given: unknown, refuse: (problem: str
   throw refuse(`does not fit the schema: ${issues.join("; ")}`);
 }
 
-/** `JSON.stringify` alone would turn NaN into null, and a map or a promise into an empty object. */
+/**
+ * Like `JSON.stringify`, but refuses values that it would silently change, such as NaN (to null) or a Map (to `{}`).
+ */
 function stringify(value: unknown, path: string): string {
   try {
     return text(JSON.stringify(value, refuseLoss) ?? refuseLoss.call([], "", undefined), path);

@@ -26,7 +26,7 @@ export class Namespace {
     return new Namespace(this.prefix + (name.endsWith("/") ? name : `${name}/`));
   }
 
-  /** Keeps the idempotency keys of namespaces apart. A hash fits the limit, however long the prefix is. */
+  /** Hashes the idempotency key with the prefix, so that namespaces never share one and its length stays in bounds. */
   writeOptions<T extends WriteOptions>(options: T): T {
     if (this.prefix === "" || options.idempotencyKey === undefined) return options;
     const hash = createHash("sha256").update(JSON.stringify([this.prefix, options.idempotencyKey]));

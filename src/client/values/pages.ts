@@ -19,7 +19,7 @@ export async function* pagesOf(
     yield { ...page, revision };
     most -= page.items.length;
     if (!page.more || most === 0) return;
-    // The client may have moved while the caller was busy. The revision means nothing in another cluster.
+    // Fail if the client has switched clusters since the last page, because our revision means nothing in the new one.
     clusterLeft.throwIfAborted();
     after = page.items.at(-1)?.key;
   }

@@ -85,7 +85,7 @@ async function readParts({ only, ...query }: RangeQuery, parts: readonly SeenPar
     const pages = [found, await read({ ...query, ...fields, type: "range", start, end, revision })];
     const all = pages.flatMap((page) => page.items);
     const sorted = isByKey ? all : finish(best(all, order, Infinity));
-    // After the last item of a page that has more, other items may be missing.
+    // Cut the merged list after the last item of a truncated page, because items beyond that one may be missing.
     const gap = sorted.findIndex((item) => pages.some((page) => page.more && page.items.at(-1) === item));
     const items = cut(gap === -1 ? sorted : sorted.slice(0, gap + 1), limit, MAX_ANSWER_BYTES);
     found = { items, more: gap !== -1 || items.length < sorted.length };

@@ -17,7 +17,7 @@ export type Change<Value = string> = {
 /** Watches of one client that received a change in the same message share one copy of it. */
 const copies = new WeakMap<RawChange, { readonly view: View<unknown>; readonly copy: Change<unknown> }>();
 
-/** Throws `SYNOD_ERR_BAD_VALUE`. */
+/** Converts a received change to the caller's `Change`. Throws `SYNOD_ERR_BAD_VALUE` if it does not fit the format. */
 export function changeOf<V>(view: View<V>, change: RawChange): Change<V> {
   const shared = copies.get(change);
   if (shared?.view === view) return shared.copy as Change<V>;
@@ -33,7 +33,7 @@ function decode<V>(view: View<V>, change: RawChange): Change<V> {
   return { type: "put", ...entryOf(view, key, record), revision, previous };
 }
 
-/** The write that fixes a wrong value must not end the watch. */
+/** The entry before a change. Null if it cannot be decoded, so that overwriting a bad value does not end the watch. */
 function previousOf<V>(view: View<V>, { key, previous }: RawChange): Entry<V> | null {
   try {
     return previous && entryOf(view, key, previous);

@@ -10,23 +10,25 @@ export interface Part<T> {
   readonly revision: number;
   readonly changes: readonly T[];
   readonly isComplete: boolean;
-  /** Whether it comes from a read of all keys. Such a read can follow half of a revision. */
+  /** Whether this part comes from rereading all keys instead of from the watch. That can interrupt a revision. */
   readonly isRead?: true;
 }
 
-/** Hears when changes begin and cease to arrive. */
+/** Callbacks for when a watch starts to deliver changes, and when it is interrupted. */
 export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted">;
 
 export interface LiveRequest extends WatchOptions, DataRange {
   readonly continuity?: Continuity | undefined;
 }
 
-/** Receiving pauses when this much is buffered, until the loop has consumed at least half of it. */
+/** Receiving pauses when this much is buffered, until the caller's loop has consumed at least half of it. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 /** Roughly the memory for a change, without its key and values. */
 const CHANGE_BYTES = 256;
 
-/** The buffer between a subscription and a loop. If the loop is slow, the cluster keeps the changes. */
+/**
+ * Buffers a watch's changes for the caller's `for await` loop. If that is slow, the cluster keeps the later changes.
+ */
 export class LiveChanges<T> {
   /** Called each time that the watch begins on a member. */
   onBegun: () => void = () => {};
@@ -37,7 +39,7 @@ export class LiveChanges<T> {
   readonly #subscription: Subscription;
   readonly #stopListening: () => void;
   readonly #received: (Part<T> & { readonly bytes: number })[] = [];
-  /** Also counts the parts that the loop has taken and not finished. */
+  /** The size of the buffered changes, including those that the caller's loop has taken but not finished. */
   #bytes = 0;
   #failure: unknown = null;
   #wake: () => void = () => {};
@@ -82,7 +84,7 @@ export class LiveChanges<T> {
     }
   }
 
-  /** The loop throws the error after the changes that were received before it. */
+  /** Ends the watch with an error, which the caller's loop throws after it has consumed the buffered changes. */
   #fail(error: unknown): void {
     this.#failure = error;
     this.onFailed(error);
@@ -108,7 +110,7 @@ export class LiveChanges<T> {
   }
 
   #add({ revision, changes, isComplete }: RevisionChanges): void {
-    // Of several revisions without changes, only the latest matters.
+    // A revision without changes only reports progress, so it replaces an earlier such report at the end of the buffer.
     if (changes.length === 0 && this.#received.at(-1)?.bytes === 0) this.#received.pop();
     const bytes = changes.reduce((sum, change) => sum + bytesOf(change), 0);
     const decoded = keptBy(this.#range, changes).map(this.#decode);

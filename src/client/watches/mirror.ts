@@ -66,7 +66,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   readonly #catchUp: CatchUp;
   readonly #loaded: Promise<void>;
   readonly #listeners = new Set<(keys: readonly string[]) => void>();
-  /** The changes that wait until no value is wrong. */
+  /** Changes that are kept out of the mirror while any value in its range does not fit the format. */
   readonly #heldBack = new Map<string, V | typeof DELETED>();
   readonly #wrong = new Map<string, SynodError>();
   #failure: SynodError | null = null;
@@ -171,7 +171,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
 
   /** Warns that the mirror is stuck. Before the mirror's first state, the caller gets the error instead. */
   #warn({ code, message, key }: SynodError): void {
-    // An operator needs the whole key to fix the value.
+    // Name the namespace in the warning, because whoever fixes the bad value needs the full key.
     const { prefix } = this.#scope.namespace;
     const place = prefix === "" ? "" : ` in the namespace ${JSON.stringify(prefix)}`;
     const warning = new SynodError(code, `A mirror${place} stays at revision ${this.#revision}. ${message}`);
@@ -194,7 +194,7 @@ class CatchUp implements Continuity {
     this.#range = range;
   }
 
-  /** Infinity while it is unknown. */
+  /** The revision that the mirror must reach to be current; Infinity while it is unknown. */
   get revision(): number {
     return this.#revision;
   }
@@ -207,14 +207,15 @@ class CatchUp implements Continuity {
   begun(): void {
     if (this.#revision !== Infinity) return;
     this.#asking = new AbortController();
-    // An error that lasts, such as a lost permission, also ends the watch. The mirror reports that.
+    // Ignore a failed read. A lasting error, such as a lost permission, also ends the watch, which the mirror reports.
     this.#ask(this.#asking.signal).catch(() => {});
   }
 
   async #ask(signal: AbortSignal): Promise<void> {
     const { raw, limiter } = this.#scope;
     const query = { ...this.#range, type: "range", revision: 0, limit: 1, only: "count" } as const;
-    // All mirrors resume at once. They take turns, so that they do not use up the client's calls.
+    // Read for one mirror at a time, because all mirrors resume together after an outage and would crowd out other
+    // calls.
     const { revision } = await untilSuccess({ clock: raw.calls.clock, signal }, () =>
       limiter.take("mirrors that resume", MAX_WATCHES, signal, () => raw.read(query, { signal })),
     );

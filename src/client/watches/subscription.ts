@@ -7,9 +7,9 @@ import { backOffMs } from "../../base/time/back-off.ts";
 
 /** The pause after a watch has ended with an error. */
 const BACK_OFF = { firstMs: 10, mostMs: 500 };
-/** Frequent retries would add to the load of an overloaded member. */
+/** The longer back-off for a watch that a member has no room for, because frequent retries would add to its load. */
 const BUSY_BACK_OFF = { ...BACK_OFF, mostMs: 10_000 };
-/** About three seconds of back-off. An election is over long before that. */
+/** Warn when a watch has failed this often in a row. That takes about three seconds, much longer than an election. */
 const WARN_AT_FAILURE = 12;
 
 /** The part of the client that its watches use. */
@@ -31,7 +31,7 @@ export interface SubscriptionEvents {
   begun(): void;
   /** No changes arrive until the next `begun`, if there is one. */
   interrupted(): void;
-  /** Keys and values are views into the received message. */
+  /** Delivers a batch of changes. Keys and values are views into the received message. */
   changes(batch: ChangeBatch): void;
   /** The watch cannot continue on any member. */
   failed(error: SynodError): void;

@@ -15,7 +15,7 @@ export interface WatchedRevision<Value = string> {
   readonly changes: readonly Change<Value>[];
 }
 
-/** The items that a loop gets of a part. */
+/** Turns one received part of a revision into the items that the caller's loop gets. */
 type ItemsOf<Value, T> = (part: Part<Change<Value>>) => readonly T[];
 
 /**
@@ -64,7 +64,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
       const early = (): void => fail(new SynodError("SYNOD_ERR_CLOSED", "The watch was closed before it began."));
       void begun.then(onAbort(closed, early)).then(resolve, fail);
     });
-    // The loop throws the same error, so nobody has to wait for this promise.
+    // Avoid an unhandled rejection. Callers need not await `begun`, because their loop throws the same error.
     this.begun.catch(() => {});
   }
 
@@ -144,7 +144,9 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
     }
   }
 
-  /** The loop has finished with a part when it asks for the item after it. */
+  /**
+   * Yields the items of `parts`. `revision` advances only when the caller asks for the item after a revision's last.
+   */
   *#items<T>(parts: readonly Part<Change<Value>>[], itemsOf: ItemsOf<Value, T>): Generator<T, void> {
     for (const part of parts) {
       yield* itemsOf(part);

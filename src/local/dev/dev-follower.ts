@@ -39,7 +39,7 @@ export class DevFollower {
   nodes(): ViewNode[] {
     const statusOf = (node: LocalNode): Status | null => {
       const latest = this.#statuses.get(node.name);
-      // A restart makes the node's last status stale.
+      // Ignore a status from before the node's last restart.
       return node.state === "running" && latest?.boot === bootOf(node) ? latest.status : null;
     };
     return this.#cluster.list().map((node) => ({ ...node, status: statusOf(node) }));
@@ -97,7 +97,7 @@ export class DevFollower {
   }
 }
 
-/** A new process or a new address counts as a new boot. */
+/** Identifies one run of a node. The result changes with a new process or a new address. */
 function bootOf({ pid, url }: LocalNode): string {
   return `${pid} ${url}`;
 }

@@ -195,7 +195,10 @@ const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';
 const SECURE_CURL = `curl ${CA_FLAG} --oauth2-bearer "$(cat "$SYNOD_CREDENTIALS/token")"`;
 const SECURE_ETCDCTL = `etcdctl ${CA_FLAG} --cert "$SYNOD_CREDENTIALS/tls.crt" --key "$SYNOD_CREDENTIALS/tls.key"`;
 
-/** npx finds synod only if npm started this process. It must not fetch, because the name on npm is not ours. */
+/**
+ * How printed commands invoke synod: through npx if npm started this process. `--no-install` keeps npx from fetching
+ * the package of that name on npm, which is not ours.
+ */
 export function programName(): string {
   return process.env["npm_command"] === undefined ? "synod" : "npx --no-install synod";
 }

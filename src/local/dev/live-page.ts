@@ -15,7 +15,7 @@ import {
 } from "../../page/live/live-state.ts";
 import type { LiveNodes, LocalNode } from "../local-node.ts";
 
-/** Browsers open up to six connections per address, and each window needs one. */
+/** The most event streams served at once. Each browser window needs one, and a browser opens up to six per address. */
 const MAX_STREAMS = 32;
 /** The page writes this key ten times a second, to show when writes stop. */
 const KEY = "synod-page/heartbeat";
@@ -119,7 +119,7 @@ export class LivePage {
     if (this.#listeners.size > 0) return;
     this.#follower?.close();
     this.#follower = null;
-    // The next `DevFollower` fetches past events from the nodes.
+    // Drop the cached events. When a page opens again, its new `DevFollower` fetches them from the nodes.
     this.#events = [];
   }
 

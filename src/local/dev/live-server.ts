@@ -12,7 +12,7 @@ import { LinkToken } from "../../console/server/link-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
 import type { LiveNodes } from "../local-node.ts";
 
-/** Longer than clients keep an idle connection, so that none is closed just as a request arrives. */
+/** The HTTP keep-alive timeout. It exceeds that of clients, so no connection is closed just as a request arrives. */
 const KEEP_ALIVE_MS = 72_000;
 
 export interface LiveServerOptions extends LivePageOptions, ConsoleOptions {

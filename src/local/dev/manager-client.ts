@@ -23,7 +23,7 @@ export function isNodeAction(text: string): text is NodeAction {
   return (NODE_ACTIONS as readonly string[]).includes(text);
 }
 
-/** Longer than the manager takes to stop or start a node. */
+/** The timeout of a request to `synod dev`. It is longer than stopping or starting a node takes. */
 const ACTION_MS = 45_000;
 
 /** Sends a request to the process of `synod dev`, and resolves with the body of its answer. */

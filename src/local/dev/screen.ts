@@ -28,7 +28,7 @@ export class Screen {
     this.#terminal.write(this.#erase() + lines.map((line) => `${line}\n`).join("") + this.#draw());
   }
 
-  /** Replaces the lines of the block. */
+  /** Replaces the lines that are redrawn in place below the scrolling text. */
   setBlock(lines: readonly string[]): void {
     if (!this.live || (this.#drawn > 0 && lines.join("\n") === this.#block.join("\n"))) return;
     this.#block = lines;

@@ -20,7 +20,7 @@ const checkOptions = object<ClusterOptions>({ members: optional(integerFrom(1, M
 export class Cluster implements AsyncDisposable {
   /** The names of the members: `n1`, `n2` and so on. */
   readonly members: readonly string[];
-  /** The URL of each member, in the same order. A restart does not change it. */
+  /** The URL of each member, in the order of `members`. A member keeps its URL across restarts. */
   readonly endpoints: readonly string[];
   /** A client of all members. */
   readonly client: SynodClient;
@@ -134,7 +134,7 @@ export class Cluster implements AsyncDisposable {
   async endLeases(client: Pick<SynodClient, "keptLeases">): Promise<void> {
     const ids = client?.keptLeases;
     if (!Array.isArray(ids)) throw badRequest("endLeases needs the SynodClient itself, and not a view of it.");
-    // The test may have closed `this.client`.
+    // Use a new client, because the test may have closed `this.client`.
     const other = this.connect();
     await Promise.all(ids.map((id) => other.revokeLease(id).catch(ignoreEndedLease))).finally(() => other.close());
   }

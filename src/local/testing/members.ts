@@ -38,7 +38,9 @@ export class Members extends NodeProcesses implements Actions {
     return urls;
   }
 
-  /** A leader that was cut off or paused still claims its role for a while. So the whole majority must name it. */
+  /**
+   * Waits until all members of the majority name one leader, because a cut-off or paused leader still claims to lead.
+   */
   async leader(): Promise<string> {
     return (await awaitLeader(() => this.#majority(), HANGS_MS, { unanimous: true })).name;
   }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { HOST } from "../ports.ts";
 
-/** The relays of a test cluster. Each member dials each peer through its own, so a partition can cut any pair. */
+/** The TCP proxies of a test cluster. There is one from each member to each peer, so a partition can cut any pair. */
 export class Network {
   readonly #links: { readonly from: string; readonly to: string; readonly relay: Relay }[] = [];
   #cutOff: readonly string[] = [];
@@ -53,7 +53,7 @@ class Relay {
     this.#isCut = isCut;
     for (const socket of this.#sockets) {
       if (isCut) socket.unpipe().resume();
-      // This connection has lost bytes, so it cannot continue.
+      // When the partition heals, close the old connections, because they have lost bytes.
       else socket.destroy();
     }
   }

@@ -1,4 +1,4 @@
-// The program behind `Supervisor`. The channel to the test closes however the test's process ends.
+// The process that `Supervisor` starts. It cleans up when its IPC channel closes, however the test's process has ended.
 import { toErrorBody } from "../../base/errors/error-body.ts";
 import { Members } from "./members.ts";
 import type { Reply, Request } from "./messages.ts";

@@ -46,13 +46,13 @@ const checkOptions = object<MemberOptions>(
 export function readOptions(options: MemberOptions) {
   const {
     key,
-    // The result goes to a worker thread, and a tracer cannot be cloned.
+    // Leave out the tracer, because these options go to a worker thread and a tracer cannot be cloned.
     tracer: _,
     memoryMib = DEFAULT_EMBEDDED_MEMORY_MIB,
     logLevel = "warn",
     ...given
   } = checkOptions(options, "options");
-  // The application may change its working directory later.
+  // Make the data directory absolute now, because the application may change its working directory later.
   return {
     ...given,
     data: resolve(given.data),

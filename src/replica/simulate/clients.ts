@@ -18,13 +18,15 @@ const CLIENTS = 6;
 const ROUND_MS = 400;
 /** The mean delay of a call. It lets other clients come between two calls of a routine. */
 const DELAY_MS = 10;
-/** Calls wait while the model has grown faster than this. So a large state costs no more time or memory. */
+/** Simulated clients pause while the recorded states grow faster than this, which bounds a run's time and memory. */
 const BYTES_PER_MS = 200;
 /** A client stalls before a call for up to one of these times, while the others go on. */
 const STALLS_MS = [10_000, 120_000, 3_600_000, 86_400_000];
-/** Each run has one of these chances of a stall. In a calm run, a machine also gets far without any timeout. */
+/**
+ * The chance that a client stalls before a call; each run uses one. Low ones let a machine get far without timeouts.
+ */
 const STALL_CHANCES = [0.01, 0.1, 0.05, 0.2, 0.15];
-/** A longer sleep never ends. So the clocks stay within the range of a `Date`. */
+/** A simulated sleep that is longer than this never ends, so that the clocks stay within the range of a `Date`. */
 const MAX_SLEEP_MS = 366 * 86_400_000;
 
 const duration = matching<number>("a number from 0 on", (value) => typeof value === "number" && value >= 0);
@@ -90,7 +92,9 @@ export class Clients implements Workload {
     });
   }
 
-  /** Skips the middle of a long sleep. So other clients act both early and late in it. */
+  /**
+   * Sleeps in simulated time. Only the middle of a long sleep is skipped, so other clients act early and late in it.
+   */
   #sleep(ms: number, wake: () => void): void {
     if (ms <= 2 * ROUND_MS || ms > MAX_SLEEP_MS) return this.#after(ms, wake);
     const { story } = this.#replicas.model;
@@ -155,7 +159,9 @@ export class Clients implements Workload {
     }
   }
 
-  /** Without a routine, only the queries that need no parameters can be tested. They may throw. */
+  /**
+   * Calls a random query that takes no parameters, and ignores its errors. Only a user's routine can supply parameters.
+   */
   async #askSomething(client: SimulatedClient): Promise<void> {
     const queries = Object.entries((this.#replicas.machine.queries ?? {}) as Queries<unknown>);
     const [name] = this.#random.pickIfAny(queries.filter(([, query]) => query.length <= 1)) ?? [];

@@ -11,21 +11,21 @@ import { type Surroundings, within } from "./surroundings.ts";
 /** The effect of one call of the user's function. */
 export interface Effect {
   readonly threw: boolean;
-  /** The value that it returned or threw. */
+  /** The value that the user's function returned or threw. */
   readonly given: unknown;
-  /** The same, with a result as plain data. */
+  /** Like `given`, but a returned value is converted to plain data. */
   readonly value: unknown;
   readonly state: unknown;
-  /** The fields of the state that it read. */
+  /** The fields of the state that the user's function read. */
   readonly read: ReadonlySet<unknown>;
-  /** The sources of time and randomness that it called. */
+  /** The sources of time and randomness that the user's function called. */
   readonly used: ReadonlySet<string>;
 }
 
 export interface Input {
   /** `apply`, or the name of a query as in `query.balance`. */
   readonly name: string;
-  /** The beginning of its line in the story. */
+  /** How the line about this call begins in the report of a failed simulation. */
   readonly title: Line;
   readonly state: unknown;
   readonly surroundings: Surroundings;
@@ -47,9 +47,9 @@ export class Evaluation {
     this.effect = this.on(input.state);
   }
 
-  /** Evaluates it on a state of plain data, which stays as it is. */
+  /** Runs the command or query on a draft of `state`, which stays unchanged. */
   on(state: unknown, surroundings = this.input.surroundings): Effect {
-    // As on a replica, only a query gets copies of small records.
+    // Build the draft as a real replica does: a query sees small objects as copies, and `apply` sees only proxies.
     const tree = new Tree(this.input.name === "apply" ? undefined : (node) => node);
     return this.onDraft(draftOf(state, tree).proxy, surroundings);
   }
@@ -80,13 +80,13 @@ export class Evaluation {
     }
   }
 
-  /** The function has returned, but a real replica would answer with this error. */
+  /** The `Mistake` for a call that returned normally, but that a real replica would fail with `error`. */
   unfit(error: unknown): Mistake {
     const { name, title } = this.input;
     return new Mistake(`${title()}, but no member can accept what ${name} did.`, describe(error).message);
   }
 
-  /** Throws a `Mistake` unless a repetition had the first effect. */
+  /** Throws a `Mistake` if repeating the call had a different effect than its first run. */
   expect(again: Effect): void {
     const difference = this.#differenceTo(again);
     if (difference === null) return;

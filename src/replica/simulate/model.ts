@@ -26,9 +26,9 @@ const CRASHES = [
 export interface Sent {
   readonly command: unknown;
   readonly title: Line;
-  /** The queries that its routine has asked since its previous command. */
+  /** The queries that the client's routine has made since its previous command. */
   readonly queries: readonly Evaluation[];
-  /** Its place in the log, from 1 on. The first member that applies it sets this. */
+  /** The command's position in the log, from 1 on. The first member that applies it sets this. */
   position?: number;
 }
 
@@ -115,10 +115,13 @@ export class Model {
     }
   }
 
-  /** Evaluates a call twice. It also repeats earlier ones, which notice if this one has changed a variable. */
+  /**
+   * Evaluates a call twice, to check that it is deterministic. It also repeats a random earlier call, whose effect
+   * would differ if this one had changed a variable outside the state.
+   */
   evaluate(input: Input): Evaluation {
     const evaluation = new Evaluation(input);
-    // A query can be answered after a later command was applied elsewhere.
+    // In the report, list a query before the command that changed the state it saw, even if it was answered later.
     const next = this.steps.findLast((step) => step.input.state === input.state && !step.effect.threw);
     this.story.add(evaluation.line, next?.line);
     this.#all.push(evaluation);
@@ -150,7 +153,7 @@ export class Model {
     } catch {
       throw wrong("options.invariant", "must be synchronous, but it returned a promise");
     }
-    // Some libraries return an object from an assertion that holds.
+    // An invariant that returns an object passes, because some assertion libraries return one on success.
     if (verdict !== true && verdict !== undefined && Object(verdict) !== verdict)
       throw this.#broken(`returned ${show(verdict)}`, queries);
   }

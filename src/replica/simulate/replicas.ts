@@ -78,7 +78,7 @@ export class Replicas implements Program<Member<UserState>> {
     return new Member(parts);
   }
 
-  /** A failed check must end the run, although members and routines catch errors. */
+  /** Runs `check` and records its error as the run's failure, because members and routines would swallow it. */
   #checking<T>(check: () => T): T {
     if (this.#world.failure !== null) throw this.#world.failure;
     try {

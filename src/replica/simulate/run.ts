@@ -77,7 +77,7 @@ export async function run(
   return { counts, model };
 }
 
-/** A user makes few runs, so crashes, partitions and snapshots are likely in each. Commands may have any size. */
+/** The fault plan for one run. Crashes, partitions and snapshots are likely in each, because a user makes few runs. */
 function planOf(seed: number): Plan {
   const size = seed % 4 === 0 ? 5 : 3;
   const plan = withRealSizes(

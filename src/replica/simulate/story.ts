@@ -3,7 +3,7 @@ import type { World } from "../../simulation/simulator/world.ts";
 /** One event of a run. Its text is made only if the run fails. */
 export type Line = () => string;
 
-/** A mistake in the user's code. The story must show its `lines`. */
+/** A bug that the simulation found in the user's code. The failure report must show the events in `lines`. */
 export class Mistake extends Error {
   readonly lines: readonly Line[];
 

@@ -10,10 +10,15 @@ export interface Surroundings {
   readonly seed: number;
 }
 
-/** Notes that a source was called, and returns what it must answer from. It is null outside the user's code. */
+/**
+ * Records that the user's code called a source of time or randomness, such as `Date.now`, and returns the simulated
+ * clock and generator to answer from. Null while the user's code is not running.
+ */
 let use: ((source: string) => { readonly nowMs: number; readonly random: SeededRandom }) | null = null;
 
-/** Replaces the result of a real call. That call has checked the arguments. */
+/**
+ * Computes the simulated result of a function such as `Math.random`. The real one runs first, to check the arguments.
+ */
 type Fake = (from: ReturnType<NonNullable<typeof use>>, result: never, ...given: never[]) => unknown;
 
 const uuid: Fake = ({ random }, real: string) =>
@@ -82,7 +87,8 @@ function* trapSources(): Generator<() => void> {
     for (const [name, fake] of Object.entries(fakes)) {
       const apply = (real: () => never, self: unknown, given: never[]): unknown => {
         const result = Reflect.apply(real, self, given) as never;
-        // A call with a callback has no result.
+        // Pass the real result on outside the user's code, and for a call with a callback, which returns nothing to
+        // fake.
         return use === null || result === undefined ? result : fake(use(`${title}.${name}`), result, ...given);
       };
       if (owner[name]) yield replace(owner, name, { value: new Proxy(owner[name], { apply }), writable: true });

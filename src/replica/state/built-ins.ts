@@ -18,7 +18,10 @@ for (const holder of ALL) {
     if (typeof holder === "object") BY_NAME.set(name, [...(BY_NAME.get(name) ?? []), value]);
   }
 }
-/** Every object inherits these names. Without one of them, a path ends at a method of an array, a string or the like. */
+/**
+ * The names that every object inherits, such as "constructor". They can lead to any built-in, whereas other names reach
+ * only a method of an array, a string or the like.
+ */
 const COMMON = Object.getOwnPropertyNames(Object.prototype);
 for (const name of COMMON) BY_NAME.set(name, ALL);
 const HAS_COMMON = new RegExp(COMMON.join("|"), "i");
@@ -32,7 +35,7 @@ interface Before {
 /** The built-ins that the running call has saved, as they were before it. */
 let call: { before: Map<object, Before> | undefined } | undefined;
 
-/** Records a built-in before the user's code gets it. */
+/** Saves the properties of a built-in before the user's code gets it, so that changes to it can be undone. */
 export function watch<T>(value: T, keysOf: Before["keysOf"] = ownKeys): T {
   const target = value as object;
   if (!call || !ALL.has(target) || call.before?.has(target)) return value;
@@ -42,16 +45,18 @@ export function watch<T>(value: T, keysOf: Before["keysOf"] = ownKeys): T {
   return value;
 }
 
-/** Records the built-ins that a value would lead to as a key. */
+/**
+ * Saves the built-ins that `value` could reach if the user's code used it as a property name, such as "constructor".
+ */
 export function notice<T>(value: T): T {
   const targets = typeof value === "string" && value.length <= MAX_NAME_LENGTH && BY_NAME.get(value);
   if (!targets || call?.before?.size === ALL.size) return value;
-  // Words like "set" are frequent, so their check is short: an assignment can only add a field to a method.
+  // Method names such as "set" are frequent in data, so use a cheaper check for them that looks only for added fields.
   for (const target of targets) watch(target, targets === ALL ? ownKeys : assignedKeys);
   return value;
 }
 
-/** Notices all strings in a call's input. It also looks inside them, because the call may split a path or a text. */
+/** Calls `notice` for all strings in a call's input. It also looks inside them, because the call may split a path. */
 export function screened<T>(input: T): T {
   if (typeof input === "string")
     notice(input.length >= "valueOf".length && HAS_COMMON.test(input) ? "constructor" : input);

@@ -27,7 +27,7 @@ function refuse(what: string, advice = "Use a copy from synod's clone(value)"): 
   throw new TypeError(`${what} cannot work on proxy objects, such as those of the state. ${advice}.`);
 }
 
-/** `console.log` looks past the traps of a proxy, at its target. */
+/** The target of a draft's proxy. It makes `console.log` print the draft's data, although that bypasses proxy traps. */
 const TARGET = {
   [Symbol.for("nodejs.util.inspect.custom")](): unknown {
     return copy(this, ["state"]);
@@ -41,11 +41,11 @@ abstract class Draft extends Overlay implements ProxyHandler<object> {
 
   protected open(value: object): unknown {
     const kind = kindOf(value);
-    // Native code refuses a proxy in place of bytes or a date.
+    // Copy byte arrays and dates instead of wrapping them, because native code refuses a proxy in their place.
     if (!isContainer(kind)) return copy(value, []);
     const { pin } = this.tree;
     const node = (pin?.(value) ?? value) as Record<string, unknown>;
-    // A query that sorts many records is several times faster without their proxies.
+    // Give queries copies of small objects, because sorting many of them is several times faster without proxies.
     if (pin && kind === "object" && isSmallRecord(node)) return { ...node };
     return draftOf(node, this.tree, this.depth + 1, kind);
   }
@@ -78,7 +78,7 @@ class ObjectDraft extends Draft {
   }
 
   set(_: object, name: string | symbol, value: unknown, receiver: object): boolean {
-    // An assignment to `Object.create(draft)` arrives here too.
+    // This trap also fires for an object that inherits from the draft. Set the property on that object instead.
     if (receiver !== this.proxy && Object.getPrototypeOf(receiver) !== this.getPrototypeOf())
       return Reflect.set({}, name, value, receiver);
     if (name === "__proto__" && this.kind === "object" && !this.holds(name)) return this.setPrototypeOf();
@@ -112,7 +112,7 @@ class ObjectDraft extends Draft {
   }
 }
 
-/** Infinity if the name is no index. */
+/** The array index that a property name stands for; Infinity if it is not an index. */
 function indexOf(name: string | symbol): number {
   return typeof name === "string" && String(Number(name) >>> 0) === name ? Number(name) : Infinity;
 }
@@ -220,7 +220,7 @@ class ArrayDraft extends Draft {
     return this.#end++;
   }
 
-  /** The native iterator and the native `filter` would pass two traps for each item. */
+  /** Yields the array's items directly. The native iterator and `filter` would run two proxy traps for each item. */
   *#items(): Iterable<unknown> {
     for (let index = 0; index < this.#length; index++) yield this.#at(index);
   }
@@ -272,7 +272,8 @@ function unclosable(generator: Iterable<unknown>): Iterable<unknown> {
 class CollectionDraft extends Draft {
   get(_: object, name: string | symbol): unknown {
     if (name === OVERLAY) return this;
-    // Node's comparisons ask for these. They would not see the entries, and would take any two drafts for equal.
+    // Refuse the properties that Node's deep comparisons read. Those cannot see the entries behind a proxy, and would
+    // find any two drafts equal.
     if (name === Symbol.toStringTag || name === "constructor")
       refuse("A comparison or a type check of a Map or Set", "Pass new Map(it) or new Set(it)");
     if (name === "size") return (this.base as Set<unknown>).size + this.growth;

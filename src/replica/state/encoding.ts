@@ -55,7 +55,7 @@ export class Encoder {
   readonly #open: (Contents & { at: number })[];
   readonly #before: ReadonlyMap<unknown, Contents> | undefined;
 
-  /** `before` has the former contents of the containers that change between two steps. */
+  /** The state may change between calls of `write`. `before` then has the original contents of changed containers. */
   constructor(value: unknown, before?: ReadonlyMap<unknown, Contents>) {
     this.#open = [{ keys: [], values: [value], at: 0 }];
     this.#before = before;
@@ -85,7 +85,7 @@ export class Encoder {
 /** Decodes a series of values from the steps of their encoders. */
 export class Decoder {
   readonly values: unknown[] = [];
-  /** The total weight of `values`, as `weigh` would compute it. */
+  /** The estimated memory size of `values` in bytes, as `weigh` would compute it. */
   weight = 0;
   readonly #open = [{ kind: "array" as Container, node: this.values as unknown, at: 0, size: Infinity }];
 

@@ -32,7 +32,7 @@ export abstract class Overlay {
   /** The container's position in the state after the command. Undefined if the command dropped it. */
   place: Place | undefined;
   readonly #access: Access;
-  /** What `open` gave for the values of the base, wherever they are now. */
+  /** Caches the overlays and copies that `open` has made of the original container's values, by their original keys. */
   #opened: Map<unknown, unknown> | ByIndex | undefined;
   #replaced: Map<unknown, unknown> | undefined;
   #removed: Set<unknown> | undefined;
@@ -74,7 +74,7 @@ export abstract class Overlay {
     return this.#keeps(key) || this.#added?.has(key) === true;
   }
 
-  /** The value of a key that it holds. */
+  /** The current value of `key`, which must exist. A nested container is returned as a draft. */
   protected read(key: unknown): unknown {
     if (this.#added?.has(key)) return this.#added.get(key);
     if (this.#replaced?.has(key)) return this.#replaced.get(key);
@@ -129,8 +129,8 @@ export abstract class Overlay {
   }
 
   /**
-   * The weight of the values that the command removed from this container. Call it only after all overlays are
-   * prepared.
+   * The estimated memory size of the values that the command removed from this container. Call it only after all
+   * overlays are prepared.
    */
   loss(): number {
     let loss = 0;

@@ -64,7 +64,7 @@ export const ACCESS: Readonly<Record<Container, Access>> = {
   array: {
     create: () => [],
     contents(node: unknown[]) {
-      // `list[id] = 1` costs nothing in a new array, but its copy could exhaust the memory of every member.
+      // Limit the holes of a sparse array. `list[1e9] = 1` is cheap, but its copy could exhaust every member's memory.
       if (node.length > LIMITS.arrayGap.value)
         for (let index = 0, holes = 0; index < node.length; index++) if (!(index in node)) checkHoles(++holes);
       return { keys: [], values: [...node] };
@@ -94,7 +94,7 @@ const CLASSES = new Map<unknown, Kind>([
   ["Buffer", "bytes"],
 ]);
 
-/** Undefined if the value is not plain data. */
+/** Classifies a value, for example as "array" or "date". Undefined if it is not plain data. */
 export function kindOf(value: unknown): Kind | undefined {
   if (typeof value === "function" || typeof value === "symbol") return undefined;
   if (typeof value !== "object" || value === null) return "primitive";
@@ -102,9 +102,9 @@ export function kindOf(value: unknown): Kind | undefined {
   if (prototype === Object.prototype) return "object";
   if (prototype === null) return "dictionary";
   if (isPlainObject(value)) return "object";
-  // An assignment to `__proto__` can make data the prototype.
+  // Refuse an object whose prototype belongs to no class, as after an assignment to `__proto__`.
   if (!Object.hasOwn(prototype, "constructor") || typeof prototype.constructor !== "function") return undefined;
-  // Fake timers replace the class of dates.
+  // Also test with `instanceof`, because fake timers replace `Date` with a class of another name.
   return CLASSES.get(prototype.constructor.name) ?? (value instanceof Date ? "date" : undefined);
 }
 

@@ -6,7 +6,7 @@ import { Encoder } from "./encoding.ts";
 import { ACCESS, build, type Container, type Contents, copy, kindOf, weigh } from "./plain-data.ts";
 import { Tree } from "./tree.ts";
 
-/** Encoding this much takes about a millisecond (rule 26, bounded work). */
+/** How much of the state to encode in one step. It takes about a millisecond (rule 26, bounded work). */
 const STEP_BYTES = bound("plainDataStepBytes", 32 * 1024);
 
 /** Encodes the output of `copy`. Each piece is valid until the next one. */
@@ -36,7 +36,7 @@ export class State {
     this.#weight = weight;
   }
 
-  /** About how many bytes of memory it takes. */
+  /** About how many bytes of memory the state takes. */
   get weight(): number {
     return this.#weight;
   }
@@ -86,7 +86,7 @@ export class State {
 
 export function synchronously<T>(result: T): T {
   if (typeof (result as PromiseLike<unknown> | null)?.then !== "function") return result;
-  // An unhandled rejection would end the process of every member, and again at each replay.
+  // Swallow the promise's rejection. Unhandled, it would crash every member, and again at each replay of the log.
   Promise.resolve(result).catch(() => {});
   throw new TypeError("The functions of a machine must be synchronous, but this one returned a promise.");
 }

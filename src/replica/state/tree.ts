@@ -59,12 +59,14 @@ function checkUnshared(first: Place | undefined, second: Place): void {
  * written.
  */
 export class Tree {
-  /** Says what a draft sees in place of each inner container. Only a tree that is never committed has one. */
+  /**
+   * Maps each nested container to the version that a draft should see. Set only for reads, which are never committed.
+   */
   readonly pin: ((node: unknown) => unknown) | undefined;
   readonly changed: Overlay[] = [];
-  /** The weight that the state will gain. */
+  /** The estimated bytes of memory that the command adds to the state. */
   gain = 0;
-  /** The places of the objects that have no overlay. */
+  /** Where each object without an overlay sits in the new state, to detect one that appears twice. */
   #places: Map<unknown, Place> | undefined;
   #isChecking = false;
 
