@@ -47,7 +47,7 @@ export function backupCommand(): Command {
   const backup = new Command("backup")
     .description("save the whole state of a cluster to a file or an S3 bucket, and restore it")
     .addHelpText("afterAll", BUCKETS)
-    // A replay holds a whole state, and makes as much garbage as a busy member.
+    // Collect garbage when memory runs low. Replaying an archive makes as much garbage as a busy member.
     .hook(
       "preAction",
       (_, command) => void collectUnderPressure(command.name() === "run" ? ARCHIVER_BYTES : availableBytes()),
@@ -136,7 +136,7 @@ function withScratch(command: Command): Command {
 
 async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<void> {
   if (file === "-") return saveToOutput(await requestBackup(flags));
-  // The store checks this too, but only after the whole backup has been taken and verified.
+  // Fail early if the file exists. `saveChecked` would notice only after taking and verifying the whole backup.
   if (existsSync(file)) throw nameTaken(file);
   const { store, name } = await locateBackup(file);
   const { facts } = await saveChecked(

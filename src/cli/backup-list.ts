@@ -61,7 +61,7 @@ export async function chooseInArchive(location: string, flags: ChooseFlags): Pro
     "It leaves out these clusters, and an archiver may prune all but their ends:",
   ];
   for (const other of others) {
-    // Count the keys only for candidates: a replay is slow, and restores already leave out the other timelines.
+    // Counting keys takes a slow replay, so skip timelines that have a successor: restores leave those out anyway.
     const keys =
       candidates.includes(other) && (await keysAtEnd(catalog, other).catch(() => "an end that cannot be read"));
     lines.push(
@@ -91,7 +91,7 @@ function rowsOf({ ranges }: Timeline): string[][] {
   const rows: string[][] = [];
   let last: ArchiveFile | undefined;
   for (const { start, end, files, missing } of ranges) {
-    // Show a gap only if it has a revision. A quiet cluster's full backup may be ahead of its log without one.
+    // Add a row for a gap between two ranges, unless no revision or file is missing, as when the cluster was idle.
     if (last !== undefined && (missing !== null || last.revision !== start?.revision))
       rows.push(["none", timeOf(last), timeOf(start ?? end), missing === null ? "gap: never archived" : "missing"]);
     last = end;

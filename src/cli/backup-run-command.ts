@@ -44,7 +44,10 @@ export function forgetCommand(): Command {
     .action(forget);
 }
 
-/** A bare 7 could mean days or seconds, and 6m months or minutes. A wrong guess would delete backups. */
+/**
+ * Parses how long to keep backups. Refuses "7" (days or seconds?) and "6m" (months or minutes?), because a wrong guess
+ * would delete backups.
+ */
 function parseRetention(text: string): number {
   if (/^[1-9]\d{0,8}[shd]$/.test(text)) return toMs(parseSeconds(text));
   throw new InvalidArgumentError("It must be a whole number with a unit, which is s, h or d, as in 12h or 30d.");

@@ -85,7 +85,7 @@ function problemsOf(result: Result): readonly string[] {
   return [...remarksOn(result), ...new Set(lines)];
 }
 
-/** The first signal ends the run in good order. A later one ends the process. */
+/** The first Ctrl-C aborts the returned signal, so that the chaos run cleans up. A second one exits at once. */
 function interruptOnSignals(screen: Screen): AbortSignal {
   const interrupt = new AbortController();
   let firstMs = Infinity;
@@ -97,7 +97,7 @@ function interruptOnSignals(screen: Screen): AbortSignal {
     screen.print(["Finishing. Press Ctrl-C again to quit without cleaning up."]);
   };
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, onSignal);
-  // A closed terminal must not end the process while a node is cordoned or a member is stopped.
+  // If the terminal closes, clean up as after Ctrl-C. Exiting could leave a node cordoned or a member stopped.
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners("error").on("error", () => interrupt.abort());
   return interrupt.signal;

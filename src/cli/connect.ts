@@ -14,7 +14,10 @@ export function connect(endpoint: string | undefined): SynodClient {
   return client;
 }
 
-/** For calls that retry: reports each kind of error once, and each meeting with another cluster. */
+/**
+ * Returns a printer for errors that the client retries. It prints each error code only once, but every error about
+ * reaching a different cluster.
+ */
 export function reportOnce(): (error: SynodError) => void {
   const reported = new Set<string>();
   return ({ code, message, details }) => {

@@ -11,7 +11,7 @@ export async function useCredentials(command: Command): Promise<void> {
   const flags = command.opts<EndpointFlags & KeyFlags & { readonly credentials?: string }>();
   if (flags.credentials !== undefined) {
     setDefaultCredentials(flags.credentials);
-    // A command under a lock must write as the principal that holds the lock.
+    // Pass the credentials on to child commands. Under `synod lock`, they must write as the lock's holder.
     addVariable("SYNOD_CREDENTIALS", resolve(flags.credentials));
   }
   const credentials = defaultCredentials();
@@ -22,11 +22,11 @@ export async function useCredentials(command: Command): Promise<void> {
   }
   const keys = await callKeys(flags, flags.endpoint);
   const isGiven = (flags.keyDir ?? process.env["SYNOD_KEY_DIR"]) !== undefined;
-  // A local cluster needs its key for reads and writes only with `synod dev --secure`.
+  // Authenticate with the cluster key if the user gave one, or if the target is a `synod dev --secure` cluster.
   if (keys !== null && (isGiven || (await isSecureLocalCluster(flags.endpoint)))) setDefaultCredentials({ keys });
 }
 
-/** Commander prints the errors of a parser only if it has called that parser itself. */
+/** Parses the endpoints in the file `url` of a credentials directory. Reports invalid ones as a usage error. */
 function readUrlFile(text: string, command: Command): string {
   try {
     return parseEndpoints(text);

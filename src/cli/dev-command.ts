@@ -100,7 +100,7 @@ function withData(command: Command): Command {
 }
 
 async function up(flags: UpFlags): Promise<void> {
-  // Credentials for another cluster would keep this process from reaching its own nodes.
+  // Ignore SYNOD_CREDENTIALS: they belong to another cluster, and would keep `synod dev` from reaching its own nodes.
   delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
@@ -185,7 +185,7 @@ async function bringBack(action: NodeAction, target: string | undefined, data: s
   const names = target === undefined ? fitting.map(({ name }) => name) : [target];
   if (names.length === 0) process.stdout.write(`There is no node to ${action}.\n`);
   for (const node of down) if (!fitting.includes(node)) process.stdout.write(describeDown(node, data));
-  // A node that cannot start must not keep the others down.
+  // Try every node before reporting a failure, so that one that cannot start does not keep the others down.
   const results = await Promise.allSettled(names.map((name) => act(action, name, data)));
   for (const result of results)
     if (result.status === "fulfilled") process.stdout.write(`${result.value.name} is ${result.value.state}.\n`);

@@ -6,10 +6,10 @@ import type { Command } from "commander";
  */
 export function requireSeparator(self: Command): void {
   const command = self.processedArgs.at(-1) as readonly string[];
-  // The parent's arguments still have the `--`, because it leaves all after a subcommand's name unparsed.
+  // Look for `--` in the parent command's arguments, where commander has not removed it yet.
   const given = self.parent?.args ?? [];
   const after = given.includes("--") ? given.slice(given.indexOf("--") + 1) : [];
-  // A name or value that starts with a dash can only stand after `--`.
+  // Allow an earlier `--` if a lock name or value starts with a dash, because there is no other way to pass one.
   const protectsDash = after.slice(0, Math.max(0, after.length - command.length)).some((word) => word.startsWith("-"));
   if (after.length === command.length || protectsDash) return;
   const names = self.registeredArguments.slice(0, -1).map((argument) => argument.name().toUpperCase());

@@ -12,7 +12,7 @@ import { chooseAmong } from "../client/admin/choose-member.ts";
 export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
   const keyDir = localKeyDir(endpoint);
   const given = await givenKeys(flags);
-  // The key of the local cluster must not replace the principal that the user asked for.
+  // Fall back on the local cluster's key only if the user gave neither keys nor a credentials directory.
   if (given !== null || keyDir === undefined || typeof defaultCredentials() === "string") return given;
   return givenKeys({ keyDir });
 }

@@ -34,7 +34,7 @@ export function reportFailure(error: unknown): number {
     );
     return 1;
   }
-  // A message can quote a file or a server.
+  // Escape control characters, because the message can quote untrusted text from a file or a server.
   const message = error.message.split("\n").map(printable).join("\n");
   process.stderr.write(`${error.code}: ${message}\n${advice(error)}`);
   return EXIT_CODES[error.code] ?? 1;

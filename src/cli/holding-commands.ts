@@ -39,7 +39,7 @@ Exit codes:
   115       the lock was lost while the command ran
 ${COMMAND_EXITS}`;
 
-/** `event` says what happens when the TTL is over. */
+/** The option --ttl. `event` completes its help text: "time after which …". */
 export function ttlOption(event: string): Option {
   return new Option("--ttl <duration>", `time after which ${event}`)
     .argParser(parsePeriod)
@@ -78,7 +78,7 @@ export async function runContest(
     scope = rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) }));
     const onRetry = reportOnce();
     scope.raw.calls.events.on("warning", (warning) => {
-      // The advice for a slow drain is for users of the library.
+      // During shutdown, hide the warning that work is still running. Its advice applies only to the client library.
       if (warning.code === "SYNOD_ERR_STILL_RUNNING" && stop.signal.aborted) return;
       if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
       else onRetry(warning);
@@ -96,7 +96,7 @@ export async function runContest(
 export async function refuseOwnLock({ scope, stop }: Contest, name: string): Promise<void> {
   const inherited = process.env["SYNOD_LOCK_KEY"];
   if (inherited?.startsWith(`${name}/`) !== true) return;
-  // The variable can be stale, or name a lock of another cluster. An outage is no reason to refuse.
+  // Ask who holds the lock, because SYNOD_LOCK_KEY can be stale or from another cluster. If the call fails, go on.
   const holder = await scope.coordination.leader(name, { signal: stop }).catch(() => null);
   if (holder?.key === inherited)
     throw badRequest(`This command already runs under the lock ${name} (SYNOD_LOCK_KEY), so it would wait for itself.`);

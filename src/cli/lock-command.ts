@@ -80,7 +80,7 @@ async function runLocked(
   return outcome ?? EXIT.lost;
 }
 
-/** Runs the command as a tick, unless the job has succeeded within `lengthMs` before the call `at`, or since. */
+/** Runs the command and records its outcome, unless it last succeeded later than `lengthMs` before the time `at`. */
 async function runOnce(
   lock: Lock,
   scope: HeldScope<string>,

@@ -75,7 +75,9 @@ function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<t
   ]);
 }
 
-/** The queue of each lock at one moment, with the holder first. It fetches no values but those of contenders. */
+/**
+ * Lists each lock's holder and waiters, in order, at one revision. Scans keys only, and fetches just the locks' values.
+ */
 async function findLocks(client: RawClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
   const range = { ...rangeOf({ prefix }), revision: 0, only: "keys", leasedOnly: true } as const;
   const contenders = [];

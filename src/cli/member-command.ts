@@ -190,7 +190,7 @@ function notNew(found: MemberEntry, old: MemberEntry, address: string): SynodErr
   return new SynodError("SYNOD_ERR_BAD_REQUEST", what);
 }
 
-/** A learner has no vote to hand over, so it can be removed before the new one is added. */
+/** Removes a learner and then adds its replacement. That order is safe because a learner does not vote. */
 async function replaceLearner(client: AdminClient, old: MemberEntry, address: string, flags: Flags): Promise<void> {
   await client.remove(old.id, flags);
   process.stderr.write(`removed ${old.name}\n`);

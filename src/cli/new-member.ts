@@ -12,7 +12,7 @@ export function peersOption(): Option {
     .conflicts("address")
     .argParser((text) => {
       try {
-        // The value of etcd's --initial-cluster works too.
+        // Strip URL schemes, so that --peers also accepts the value of etcd's --initial-cluster.
         return parsePeers(text.replaceAll(/=(http|unix)s?:\/\//g, "="));
       } catch (error) {
         throw new InvalidArgumentError((error as Error).message);
@@ -33,7 +33,7 @@ export function withNewMember(command: Command): Command {
     )
     .hook("preAction", () => {
       const { name, address, peers } = command.opts<Partial<NewMember>>();
-      // Only `orOnKubernetes` lets a command get here without a name, and it checks the options itself.
+      // --name can be missing only in commands that also take --kubernetes. `orOnKubernetes` validates their options.
       if (name === undefined) return;
       const own = address ?? peers?.find((peer) => peer.name === name)?.address;
       if (own === undefined) command.error(`error: give --peers with an entry for ${name}, or --address`);

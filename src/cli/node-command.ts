@@ -99,7 +99,7 @@ export function nodeCommand(): Command {
     .addHelpText("after", EXIT_CODES)
     .hook("preAction", checkUsage)
     .action(runNode);
-  // Commander turns a flag on for any value of its variable, also for "false".
+  // Parse SYNOD_SECURE ourselves, because commander would turn --secure on for any value, even "false".
   return node.on("optionEnv:secure", () => {
     const value = process.env["SYNOD_SECURE"] ?? "";
     if (!/^(true|1|false|0)$/i.test(value)) node.error("error: SYNOD_SECURE must be true, 1, false or 0");

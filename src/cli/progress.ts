@@ -39,7 +39,7 @@ export async function withProgress<T>(
     return await work((next) => {
       state = next;
       if (next === null) clear();
-      // Work that never yields keeps the timer from firing.
+      // Also print progress here, because synchronous work keeps the interval timer from firing.
       if (performance.now() - shownMs >= everyMs) show();
     });
   } finally {

@@ -20,7 +20,7 @@ export function withPoint(
 
 function parseTime(text: string): string {
   const [, day = ""] = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/i.exec(text) ?? [];
-  // JavaScript would turn February 30 into a day in March.
+  // Check that the day exists, because `Date.parse` accepts February 30 as a day in March.
   if (!Number.isNaN(Date.parse(text)) && new Date(day).toJSON()?.startsWith(day)) return text;
   throw new InvalidArgumentError("Give a time with its zone, such as 2026-01-31T12:00:00Z.");
 }

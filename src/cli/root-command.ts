@@ -65,12 +65,12 @@ function explain(text: string, command: Command, path: string): string {
   return explainOption(text, command, path) ?? explainCommand(text, command) ?? showInvalidValue(text);
 }
 
-/** A line break in a refused value would split the sentence, and hide what is wrong with it. */
+/** Escapes control characters in commander's "… is invalid" error, so that a line break in the value is visible. */
 function showInvalidValue(text: string): string {
   return text.includes(" is invalid") ? `${printable(text.trimEnd())}\n` : text;
 }
 
-/** A value that begins with a dash looks like an option. Says how to pass it. */
+/** Adds a hint to commander's "unknown option" error, such as how to pass a value that begins with a dash. */
 function explainOption(text: string, command: Command, path: string): string | null {
   const [, option = "", rest = ""] = /^error: unknown option '(.*)'(.*)$/s.exec(text) ?? [];
   if (option === "") return null;
@@ -89,7 +89,7 @@ function optionHint(option: string, { options, registeredArguments }: Command, p
   return `If it belongs to the command, write: ${path} [options] ${names.slice(0, -1).join(" ")} -- COMMAND\n${forValue}`;
 }
 
-/** People type `synod get` for `synod kv get`, out of habit from other tools. */
+/** Adds a suggestion to commander's "unknown command" error, such as `synod kv get` for `synod get`. */
 function explainCommand(text: string, command: Command): string | null {
   const [, name = ""] = /^error: unknown command '(.*)'\n?$/s.exec(text) ?? [];
   const paths = command.parent === null ? pathsTo(name, command) : [];
@@ -114,7 +114,7 @@ function prepare(command: Command, path: string): void {
   command.configureOutput({ outputError: (text, write) => write(explain(text, command, path)) });
   command.showHelpAfterError(`Run '${path} --help' for usage.`);
   if (command.parent === null || command.commands.some(takesEndpoint)) acceptEarlyEndpoint(command);
-  // A command's own hook runs after its parents' hooks, which may set the endpoint.
+  // Choose the credentials in the subcommand's hook, because its parents' hooks run first and may set --endpoint.
   else if (takesEndpoint(command)) withCluster(command).hook("preAction", useCredentials);
   if (command.commands.length > 0) command.helpCommand("help [command]", "print the help of a command");
   for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`);

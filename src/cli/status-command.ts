@@ -107,7 +107,10 @@ function listNote(status: Status | null): string {
     : `\n${status.name} does not match its list of peers. ${status.mismatch}\n`;
 }
 
-/** The members' own addresses may not work from here, as with a port-forward. So the user's endpoints come first. */
+/**
+ * Fetches each peer's status. Tries the user's endpoints first, because the advertised addresses may be unreachable
+ * from here, as with a port-forward.
+ */
 async function askPeers(
   peers: readonly PeerStatus[],
   endpoints: readonly string[],
@@ -142,12 +145,12 @@ function securityNote({ name, security, peers }: Status): string {
 }
 
 /**
- * A note on how to recover a cluster that restored volumes have left without a quorum. Null in a fork, because neither
- * side is then the newest.
+ * Advice for a cluster that lost its quorum because members were restored from old volume snapshots. Null if the log
+ * has forked, because there is then no newest member to recover from.
  */
 function oldCopiesNote(all: readonly Status[]): string | null {
   if (all.some(({ health, forks }) => health.ready || forks !== undefined)) return null;
-  // A fenced member may know only the voters that it began with.
+  // Take the voters from the most up-to-date member that is not fenced. A fenced one may know only the initial ones.
   const [witness] = all.filter(({ fence }) => fence === null).sort((a, b) => b.chosen - a.chosen);
   const voters = witness?.configuration.voters ?? [];
   const copies = explainOldCopies(voters, all);

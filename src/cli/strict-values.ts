@@ -1,14 +1,14 @@
 import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
 import { editDistance } from "../base/input/nearest.ts";
 
-/** Options and arguments that take any text. Only reads have a "prefix": `kv del --prefix` takes a "key". */
+/** Options and arguments that accept any text, even empty. `kv del --prefix` is not affected: its argument is "key". */
 const ANY_TEXT: ReadonlySet<string> = new Set(["value", "prefix", "command"]);
 /**
  * Options and arguments that take any text but the empty one. "endpoint" is here because line breaks may separate URLs.
  */
 const NON_EMPTY_TEXT: ReadonlySet<string> = new Set(["key", "lock-key", "password", "endpoint"]);
 
-/** The variables that users set. */
+/** The environment variables that users may set. Similar names are refused as misspellings. */
 export const VARIABLES = [
   "SYNOD_ALLOW_HOST",
   "SYNOD_CREDENTIALS",

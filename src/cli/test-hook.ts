@@ -6,7 +6,9 @@ import { decodeCommand } from "../store/commands.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import type { NodeOptions } from "../etcd/process/start-node.ts";
 
-/** The parts of the running program that a hook can use or change. If it imported them, it would get copies. */
+/**
+ * Internals that a test hook can use or patch. Importing them would give the hook copies, not the running program's.
+ */
 export const INTERNALS = {
   BY_CODE,
   COMMANDS,

@@ -10,7 +10,7 @@ import { isMemberId, isMemberName } from "../paxos/ids.ts";
 export const parseCount = wholeNumber(0);
 export const parsePositive = wholeNumber(1);
 export const parseNodeCount = wholeNumber(1, MAX_MEMBERS);
-/** The upper bound leaves room for the ports of further nodes. */
+/** Parses the port of a local cluster's first node. The upper bound leaves room for the ports of the other nodes. */
 export const parseFirstPort = wholeNumber(0, 65_000);
 
 /** The units that a duration may have. */

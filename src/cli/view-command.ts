@@ -14,7 +14,7 @@ export function viewCommand(): Command {
 }
 
 async function view({ kubernetes, ...flags }: Partial<KubernetesFlags>, command: Command): Promise<void> {
-  // The option may also stand before the command, so commander cannot require it.
+  // Require --kubernetes by hand, because commander's check would miss it in `synod --kubernetes NAME view`.
   if (kubernetes === undefined) command.error("error: required option '--kubernetes <name>' not specified");
   const { connectToPods } = await import("../controller/pods/connect-to-pods.ts");
   const { serveLive } = await import("../local/dev/live-server.ts");

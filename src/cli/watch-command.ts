@@ -49,7 +49,7 @@ async function watch(prefix: string, { endpoint, from, current, json }: WatchFla
     ...(current === true ? { current } : {}),
     ...(from === undefined ? {} : { from }),
   };
-  // `reportOutages` tells of the other warnings, and also when they are over.
+  // Print only warnings about reaching a different cluster. `reportOutages` reports connection problems.
   const report = reportOnce();
   client.on("warning", (warning) => {
     if (warning.details?.["cluster"] !== undefined) report(warning);
@@ -70,7 +70,7 @@ async function print(text: string, { signal }: { readonly signal: AbortSignal })
   if (!process.stdout.write(text)) await once(process.stdout, "drain", { signal }).catch(() => {});
 }
 
-/** The same documents as `GET /v1/watch` sends. */
+/** Formats one revision's changes as a line of JSON, in the format of `GET /v1/watch`. */
 function jsonLine({ revision, changes }: WatchedRevision<Uint8Array>): string {
   return `${printableJson({ revision, changes: changes.map(changeDocument) })}\n`;
 }

@@ -10,7 +10,7 @@ export function requireCommandPlatform(command: Command): void {
   if (WITH_MEMBERS.test(path) && command.optsWithGlobals()["kubernetes"] === undefined) refuseWindows(NO_MEMBERS);
   if (path === "backup run") refuseWindows("The archiver does not run on Windows itself.");
   if (path === "synod controller") refuseWindows("The controller does not run on Windows itself.");
-  // A child that outlives its lock would run beside the next holder.
+  // Refuse child commands: synod could not stop one when its lock is lost, so it would run beside the next holder's.
   if (/^synod (lock|elect|register)$/.test(path) && command.processedArgs.at(-1).length > 0)
     refuseWindows(`\`${path}\` runs no command on Windows itself, because it needs a POSIX process group to stop one.`);
 }

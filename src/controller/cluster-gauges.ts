@@ -3,7 +3,7 @@ import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
-/** The label is not called "namespace", because that is the namespace of the controller's own pod. */
+/** The metric labels that identify a cluster. Plain "namespace" is taken: it is that of the controller's own pod. */
 const CLUSTER_LABELS = ["paxos_namespace", "paxos_cluster"];
 
 /** Registers the gauges of each cluster. They are read on each scrape, so deleted clusters disappear. */

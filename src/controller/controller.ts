@@ -44,7 +44,9 @@ export interface ControllerOptions {
   /** The namespace whose clusters are managed; absent for all namespaces. */
   readonly namespace?: string | undefined;
   readonly lease: { readonly namespace: string; readonly name: string };
-  /** By default, the controller runs in the namespace of its Lease, and grants nothing. */
+  /**
+   * The installer's settings. By default, the controller runs in its Lease's namespace and grants no pod privileges.
+   */
   readonly installation?: Omit<Installation, "leaseNamespace">;
   /** Unique to this process. */
   readonly identity: string;
@@ -280,7 +282,7 @@ function describe(error: unknown): object {
 
 function electionEvent({ leader, round, memberId, reason, atMs }: WonElection): EventText {
   const ballot = ballotText({ round, memberId });
-  // A member of a later release may know more reasons.
+  // Print an unknown election reason as it is, because the member may run a newer release than the controller.
   const cause = Object.hasOwn(CAUSES, reason) ? CAUSES[reason] : `of ${reason}`;
   return {
     type: "Normal",

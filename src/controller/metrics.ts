@@ -13,7 +13,7 @@ export interface ControllerSample {
 export type ErrorSource = "events" | "lease" | "watch" | "leader";
 const ERROR_SOURCES: readonly ErrorSource[] = ["events", "lease", "watch", "leader"];
 
-/** In seconds. A pass reads about a dozen objects. A membership change can last until a member has caught up. */
+/** Histogram buckets for the duration of a reconcile pass, in seconds. Membership changes make the long ones. */
 const PASS_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 60];
 
 /** The controller's metrics, in their own registry. Gauges are read on each scrape. */

@@ -25,7 +25,7 @@ async function problemOf(url: string, timeoutMs: number): Promise<string | null>
     const { message, cause } = error as Error & { cause?: { code?: string } };
     return cause?.code ?? message.replace(/\.$/, "");
   } finally {
-    // Nobody reads the body, which may never end.
+    // Abort the request: only the status matters, and the response body may never end.
     over.abort();
   }
 }

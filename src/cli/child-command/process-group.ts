@@ -15,12 +15,13 @@ const NOT_FOUND = 127;
 
 /**
  * A command in its own process group, so that everything it starts can be terminated with it. A process that leaves the
- * group, such as a daemon, escapes this. On a `Terminal`, the group consists of the processes that synod finds.
+ * group, such as a daemon, escapes this. On a terminal the command cannot have its own group (see `Terminal`), so synod
+ * searches the process table for the command's processes instead.
  */
 export class ProcessGroup {
   #child: ChildProcess | undefined;
   readonly #terminal: Terminal | null;
-  /** The result of the last search. It keeps track of a process without the run id when its parent dies. */
+  /** The pids from the last `findProcesses`, so that the next search still finds orphans that lack SYNOD_RUN_ID. */
   #found: readonly number[] = [];
   /** The exit code of the command, as a shell would report it. Other processes in the group may still be running. */
   readonly exitCode: Promise<number>;
@@ -51,7 +52,8 @@ export class ProcessGroup {
   forwardSignals(): () => void {
     const listeners = [
       onStopSignal((signal) => {
-        // The command has got this key press too, and many programs skip their clean-up after a second one.
+        // Do not forward Ctrl-C: the terminal has already sent it to the command, and many programs skip their clean-up
+        // after a second one.
         const isKeyPress = this.#terminal !== null && ["SIGINT", "SIGQUIT"].includes(signal) && isInForeground();
         if (!isKeyPress) this.signal(signal);
       }),

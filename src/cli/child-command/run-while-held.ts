@@ -33,9 +33,9 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[]): 
   const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => signals.push(signal)), () => watchdog.stop()];
   try {
     extend();
-    // Without its watchdog, the command could outlive the lock.
+    // Wait for the watchdog, which kills the command before the lock expires even if synod hangs or dies.
     await watchdog.ready;
-    // After a pause of this process, a renewal must first confirm the lock.
+    // Check that the lock is still held, because this process may have been suspended since it took the lock.
     const isHeld = await isConfirmed(lock);
     if (signals[0] !== undefined) return exitCodeOf(signals[0]);
     if (!isHeld) return null;

@@ -3,7 +3,7 @@ import { constants } from "node:os";
 /** The signals that users, shells and Kubernetes send to stop a process. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
 
-/** Programs give these their own meaning, such as "reopen the log". */
+/** The signals whose meaning each program defines for itself, such as "reopen the log". */
 const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
 
 export type StopSignal = (typeof STOP_SIGNALS)[number];
@@ -21,7 +21,7 @@ export function onUserSignal(listener: (signal: NodeJS.Signals) => void): () => 
   return onSignals(USER_SIGNALS, listener);
 }
 
-/** Without a listener, SIGUSR1 opens a debugger to every user of the machine, and SIGUSR2 ends the process. */
+/** Ignores SIGUSR1, on which Node.js would open a debugger to all local users, and SIGUSR2, on which it would exit. */
 export function ignoreUserSignals(): void {
   onUserSignal(() => {});
 }

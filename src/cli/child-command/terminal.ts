@@ -4,8 +4,8 @@ import { closeSync, constants, openSync } from "node:fs";
 import { statOf } from "./process-stat.ts";
 
 /**
- * Node.js can give a command a process group only together with a new session, which has no terminal. So on a terminal
- * the command shares synod's group, as the rest of a pipeline does. This tells its processes from the others.
+ * Identifies the processes of a child command that runs on a terminal. Such a command must share synod's process group,
+ * because Node.js can create a group only together with a new session, which has no terminal.
  */
 export interface Terminal {
   /** A random part of the variable SYNOD_RUN_ID, which the command's processes inherit. */
@@ -71,7 +71,7 @@ export function findProcesses(
   known: readonly number[],
 ): number[] | null {
   const script = `runId=$1 session=$2 group=$3 pids=$4 ${FIND_PROCESSES}; find_processes`;
-  // Away from the terminal, the search survives Ctrl-C and does not find itself.
+  // Run the search script in its own session, so that it survives Ctrl-C and does not list itself.
   const options = { encoding: "utf8", detached: true } as const;
   const { status, stdout } = spawnSync(
     "/bin/sh",

@@ -58,7 +58,7 @@ export class Watchdog {
   /** `lockKey` is the SYNOD_LOCK_KEY of the command, which starts once the watchdog is ready. */
   constructor(lockKey: string, terminal: Terminal | null = null) {
     const id = lockKey.slice(lockKey.lastIndexOf("/") + 1);
-    // It runs in its own group, so a signal to synod's group does not reach it.
+    // Start the watchdog in its own process group, so that a signal to synod's group does not reach it.
     this.#shell = spawn(
       "/bin/sh",
       ["-c", SCRIPT, "synod-watchdog", id, terminal?.runId ?? "", terminal?.session ?? ""],

@@ -29,7 +29,10 @@ export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly gua
   return { ...flags, guards: guard === null ? [] : [guard] };
 }
 
-/** The id of the cluster that a client talks to. Call it after a read or a write: a member that waits has no cluster. */
+/**
+ * The id of the cluster that a client talks to. Call it after a successful read or write. Before that, the client may
+ * be connected to a member that has not joined a cluster yet.
+ */
 export async function clusterOf(client: RawClient): Promise<string> {
   return ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
 }

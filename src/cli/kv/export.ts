@@ -20,7 +20,7 @@ export async function exportKeys(prefix: string, flags: EndpointFlags & { readon
     }
   });
   await finishExport(exportedKeys, all.count, revision);
-  // `synod kv export FILE` would otherwise look like a success.
+  // Warn if no key matched: in `synod kv export FILE`, the file name is taken as a prefix.
   if (all.count === 0 && prefix !== "")
     process.stderr.write(`No key has the prefix ${JSON.stringify(prefix)}. To write a file, use: > FILE\n`);
 }

@@ -5,13 +5,13 @@ import { chooseEndpoint } from "../endpoint.ts";
 import { requireNoTerminal } from "../output.ts";
 import type { ReadFlags } from "./read.ts";
 
-/** Longer than the member's own timeout for finding a leader. */
+/** The request timeout. It is longer than the time for which a member waits for a leader. */
 const CALL_MS = 30_000;
 
-/** Scripts call this in loops, so it makes one HTTP request. Loading the client would exceed its budget of CPU time. */
+/** `synod kv get`. Makes one plain HTTP request, because scripts call it in loops and the client is slow to load. */
 export async function get(key: string, flags: ReadFlags): Promise<void> {
   if (flags.json === true) return (await import("./read.ts")).getJson(key, flags);
-  // URL parsers resolve these as relative path segments, in any encoding.
+  // The keys "." and ".." cannot be put in a URL: parsers resolve them as relative paths, even if percent-encoded.
   if (key === "." || key === "..")
     throw badRequest(`The command line cannot get the key "${key}" this way. Add --json.`);
   const url = new URL(`/v1/kv/${encodeURIComponent(key)}`, await chooseEndpoint(flags.endpoint));

@@ -18,7 +18,10 @@ interface ImportFlags extends GuardFlags {
   readonly yes?: true;
 }
 
-/** Reads the export once for each step, so that an invalid one changes nothing and a large one needs little memory. */
+/**
+ * `synod kv import`. Streams the file three times (validate, preview, write), so that an invalid export changes nothing
+ * and a large one needs little memory.
+ */
 export async function importKeys(path: string, flags: ImportFlags): Promise<void> {
   const { guards } = writeOptionsOf(flags);
   await using client = connectRaw(flags.endpoint);

@@ -32,7 +32,7 @@ export async function getJson(key: string, flags: ReadFlags): Promise<void> {
 export async function list(prefix: string, { limit, ...flags }: ListFlags): Promise<void> {
   const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
   await using client = connectRaw(flags.endpoint);
-  // A table needs all its rows first. Values can be large, so their lines go out page by page.
+  // With --json or --values, print page by page, because values can be large. Otherwise collect rows for a table.
   const format = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
   const rows: string[][] = [];
   let hasMore = false;

@@ -42,7 +42,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const { revision, time, archive, undo, kubernetes } = flags;
   const { guards } = writeOptionsOf(flags);
   await using client = connectRaw(flags.endpoint);
-  // This read finds a member that serves, and a missing permission, before the long work begins.
+  // Make a cheap read first, so that an unavailable cluster or a missing permission fails before the slow work.
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;
   const cluster = await clusterOf(client);
@@ -66,7 +66,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const past = undo ?? directory.past;
   const preview = await compare(client, { cluster, prefix }, { past, replaced: directory.preview }, flags);
   if (undo !== undefined) requireUndoFile(undo, preview.sources.past, cluster, flags);
-  // A repeated revert may find nothing because its first run has deleted all keys. Otherwise the prefix is wrong.
+  // If no key matches now or in the past, the prefix is wrong, unless an earlier run of this revert deleted them.
   if (preview.compared === 0 && (await directory.replaced()).length === 0)
     throw badRequest(
       `No key has the prefix ${printableJson(prefix)} in cluster ${cluster}, and none had at revision ${preview.sources.past.revision}.`,

@@ -34,7 +34,7 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }
 
-/** The request has the form of the HTTP API. */
+/** Validates and executes a transaction, given in the JSON format of the HTTP API. */
 export async function sendTransaction(raw: RawClient, request: object, flags: WriteFlags): Promise<Outcome> {
   const options = writeOptionsOf(flags);
   if (options.guards.length > 0 && "guard" in request)

@@ -30,7 +30,9 @@ export interface ArchivePoint {
 }
 
 interface Write extends Replacement {
-  /** Only for the member that gets the state. Without `archive`, that is the state in its old directory. */
+  /**
+   * Set only for the new cluster's first member. Its state comes from `archive`, or else from its old data directory.
+   */
   readonly first?: {
     readonly name: string;
     readonly address: string;
@@ -49,7 +51,7 @@ export type Task =
   | Write;
 
 export interface DirectoryReport extends Pick<BackupFacts, "cluster" | "revision" | "keys"> {
-  /** The log has no hole up to here. */
+  /** The member's log has no missing entry up to this slot. */
   readonly intactSlot: number;
   readonly knownChosen: number;
   /** The round of the last leader in the log. */
@@ -66,7 +68,10 @@ export interface ArchiveReport extends Pick<BackupFacts, "cluster" | "revision" 
 export type VolumeReport = DirectoryReport | { readonly unusable: string };
 export type RestoreReport = Pick<BackupFacts, "rules">;
 
-/** Leaves the report or the error in `file`, which becomes the pod's termination message. So a job needs no permissions. */
+/**
+ * Runs a task, and writes its report or error to `file`, the pod's termination message. That way a job needs no
+ * Kubernetes permissions to return a result.
+ */
 export async function runInPod(task: Task, file: string, narrator: Narrator): Promise<void> {
   try {
     await writeFile(file, packMessage((await runTask(task, narrator)) ?? {}));

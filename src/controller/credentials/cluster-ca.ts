@@ -14,7 +14,7 @@ const OVERLAP_MS = 30 * DAY_MS;
 /** A CA is replaced this long before it expires. */
 const REPLACE_BEFORE_MS = 365 * DAY_MS;
 const RENEW_AFTER_MS = 30 * DAY_MS;
-/** A certificate of this age has reached every running member. The age includes an hour of backdating. */
+/** All running members are assumed to have loaded a certificate of this age. That includes an hour of backdating. */
 const LOADED_AFTER_MS = 2 * 3_600_000;
 const MAX_PREVIOUS = 8;
 
@@ -29,7 +29,9 @@ export interface ClusterCa {
   readonly rotatedAt: string;
 }
 
-/** The three objects that record the progress of a rotation. */
+/**
+ * The contents of the CA's Secret, the members' Secret and the connect ConfigMap, which show how far a CA rotation is.
+ */
 export interface CaObjects {
   readonly ca: Files;
   readonly key: Files;

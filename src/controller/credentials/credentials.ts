@@ -26,7 +26,9 @@ export interface Credentials {
   readonly observed: ObservedCredentials;
   /** The files for the members' Secret, besides the cluster key. */
   readonly keyFiles: Files;
-  /** The files for clients. Null until the cluster's own objects have them. */
+  /**
+   * The content of the connect ConfigMap, for copying to clients' namespaces. Null until the original is up to date.
+   */
   readonly connect: Files | null;
   /** The writes that are due, in order. */
   readonly writes: readonly Write[];

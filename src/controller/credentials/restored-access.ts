@@ -9,14 +9,14 @@ import type { Files } from "./files.ts";
 const COPY_FILE = "restored-access.json";
 
 /**
- * The file with the copy, which is empty unless the cluster has restored rules. If the spec overrides them, the copy
- * holds the spec's rules, so that a revoked permission cannot come back.
+ * The entry of the members' Secret that keeps a restored backup's access rules; empty if there are none. If the spec
+ * overrides those rules, the entry holds the spec's, so that a revoked permission cannot come back.
  */
 export function copyRestoredAccess(cluster: PaxosCluster): Files {
   return { [COPY_FILE]: cluster.status?.restoredAccess === undefined ? "" : JSON.stringify(clientRules(cluster)) };
 }
 
-/** Gives a new PaxosCluster the copied rules, unless it starts on new volumes. Its first status then records them. */
+/** Gives a recreated PaxosCluster the restored access rules from the members' Secret, unless its volumes are new. */
 export function inheritRestoredAccess(
   cluster: PaxosCluster,
   claims: Observed["claims"],
@@ -24,7 +24,7 @@ export function inheritRestoredAccess(
 ): PaxosCluster {
   const copy = keyFiles[COPY_FILE];
   const isNew = cluster.status?.observedGeneration === undefined;
-  // A stopped cluster can still get the old volumes, for example from snapshots.
+  // Keep the rules for a stopped cluster without claims, because the user may yet restore its volumes from snapshots.
   const isStopped = cluster.spec.replicas === 0 || cluster.spec.paused === true;
   const getsNewVolumes = !isStopped && claims.every(({ terminating }) => terminating);
   if (!copy || !isNew || getsNewVolumes) return cluster;
@@ -43,6 +43,6 @@ function readCopy(copy: string): readonly AccessRuleSpec[] {
 /** Checks the access rules of a backup. */
 export function rulesOnKubernetes(rules: unknown): readonly AccessRuleSpec[] {
   const file = parseAccessFile(JSON.stringify({ clients: "Require", rules }));
-  // Clusters on Kubernetes have no static tokens.
+  // Drop the rules for static tokens, which clusters on Kubernetes do not have.
   return file.rules.filter((rule) => !("token" in rule));
 }

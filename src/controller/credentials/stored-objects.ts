@@ -28,7 +28,7 @@ export interface StoredCredentials {
   readonly external: Files;
 }
 
-/** Sets these files and leaves the others alone. */
+/** An update of a Secret or ConfigMap. It sets the entries in `files` and leaves the others alone. */
 export interface Write {
   readonly to: Stored;
   readonly files: Files;

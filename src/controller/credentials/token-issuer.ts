@@ -34,7 +34,7 @@ export class TokenIssuer {
         this.#client.document<{ keys?: { kid?: string }[] }>("/openid/v1/jwks"),
       ]);
       if (issuer === "" || keys.length === 0) return null;
-      // Replicas of the API server may list the same keys in different orders.
+      // Sort the signing keys, because replicas of the API server may list them in different orders.
       return { issuer, tokenKeys: { keys: keys.toSorted((a, b) => (a.kid ?? "").localeCompare(b.kid ?? "")) } };
     } catch (error) {
       if (error instanceof KubeError) return null;

@@ -93,7 +93,7 @@ export class KubeClient {
   readonly #onRequest: (request: SentRequest) => void;
   readonly #http = new IsomorphicFetchHttpLibrary();
   #assignsUsers: boolean | null = null;
-  /** Reused, because the library would create a new connection pool for every request. */
+  /** The HTTP connection pool. It is kept here, because the Kubernetes library would create one for every request. */
   #dispatcher: ReturnType<RequestContext["getDispatcher"]>;
 
   /** `onRequest` is called before each request. If it throws, the request is not sent. */

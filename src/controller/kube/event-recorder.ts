@@ -20,7 +20,9 @@ export interface EventText {
   /** The action that was taken or refused, in CamelCase. */
   readonly action: string;
   readonly message: string;
-  /** Names something that happened once, at this time. It gets one Event, however many replicas report it. */
+  /**
+   * The id and time of a one-off occurrence, such as an election. It gets one Event, however many replicas report it.
+   */
   readonly once?: { readonly id: string; readonly atMs: number };
 }
 
@@ -41,7 +43,10 @@ interface Series {
 
 /** Events with the same text within this time are counted as one series. */
 const SERIES_MS = 10 * 60_000;
-/** Kubernetes deletes Events after an hour by default. Anything much older than this could be reported twice. */
+/**
+ * One-off occurrences older than this are not reported. Kubernetes deletes Events after an hour by default, so an old
+ * one could be reported twice.
+ */
 const MAX_AGE_MS = 30 * 60_000;
 const MAX_SERIES = 1_000;
 const MAX_PENDING = 256;

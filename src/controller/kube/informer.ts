@@ -107,7 +107,7 @@ export class Informer<Kept> {
   async #list(): Promise<void> {
     const { client, place, query } = this.#options;
     const present = new Set<string>();
-    // Each object is taken as it arrives, because the whole list may not fit in memory.
+    // Process objects as they arrive and return empty placeholders, because the whole list may not fit in memory.
     const { resourceVersion } = await client.list(place, query, (object) => {
       present.add(keyOf(object));
       if (!this.#stop.signal.aborted) this.#set(object);

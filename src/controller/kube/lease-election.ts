@@ -7,7 +7,9 @@ import { apiVersionOf } from "./resources.ts";
 
 /** Other candidates may take the Lease once it has not changed for this long. Kubernetes' own controllers use 15 s too. */
 const LEASE_MS = 15_000;
-/** The holder may act for this long after it sent a renewal. That covers this request and the next one, at 5 s each. */
+/**
+ * The Lease's holder may act for this long after sending a renewal: enough for that renewal and the next, at 5 s each.
+ */
 const TERM_MS = 13_000;
 /** The interval between the starts of two renewals, so that a slow response shortens the pause. */
 const RENEW_MS = 5_000;
@@ -59,7 +61,7 @@ export class LeaseElection {
   /** When this process's Lease term expires, on the monotonic clock; null if this process does not hold the Lease. */
   #heldUntil: number | null = null;
   #seenVersion = "";
-  /** When the seen version expires, on the monotonic clock. */
+  /** When the Lease, as last seen, expires unless its holder renews it. On the monotonic clock. */
   #expiresAt = 0;
   #watchdog: (() => void) | null = null;
 

@@ -27,7 +27,8 @@ export class PodTunnel {
 
   static async open(config: KubeConfig, namespace: string, pod: string, port: number): Promise<PodTunnel> {
     const tunnel = new PodTunnel(async (input, output, signal) => {
-      // Without the signal, a busy API server would collect the attempts that their callers have given up.
+      // Abort the port-forward request when the local client leaves, or such requests would pile up on a busy API
+      // server.
       const abortable = Object.create(config) as KubeConfig;
       abortable.applyToHTTPSOptions = (options) => config.applyToHTTPSOptions(Object.assign(options, { signal }));
       const forward = new PortForward(abortable);
@@ -88,7 +89,7 @@ export class PodTunnel {
       this.#failures = 0;
       this.#admit();
     });
-    // The pod may be gone, or the user may lack permission. The caller sees the connection close.
+    // If the port-forward fails (the pod is gone, or permission is missing), the local client just sees a close.
     await this.#forward(input, output, left.signal).catch(() => {});
     if (output.readableDidRead || !socket.readable) return void output.end();
     this.#failures += 1;

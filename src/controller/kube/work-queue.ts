@@ -6,7 +6,7 @@ export interface WorkQueueOptions {
   readonly clock: Clock;
   /** How many keys are processed at the same time. */
   readonly concurrency: number;
-  /** How many of them may belong to one namespace. */
+  /** How many keys of one namespace are processed at the same time. */
   readonly perNamespace: number;
   /** Processes one key. Resolves with the milliseconds until it is due again, or null to wait for the next `add`. */
   readonly work: (key: string) => Promise<number | null>;

@@ -18,7 +18,7 @@ export const CREDENTIALS_MOUNT: Readonly<V1VolumeMount> = {
 };
 export const CREDENTIALS_ENV: Readonly<V1EnvVar> = { name: "SYNOD_CREDENTIALS", value: CREDENTIALS_MOUNT.mountPath };
 
-/** Holds the scratch member's data, and a full backup until it is uploaded. */
+/** Temporary space for a full backup until it is uploaded, and for the test restore that verifies it. */
 const SCRATCH_MOUNT = { name: "synod-scratch", mountPath: "/tmp" };
 /**
  * How long the archiver keeps running after its pod is told to stop. Stopping a cluster or deleting its namespace ends
@@ -39,7 +39,7 @@ const LEAVE_DEAD_NODES = ["unreachable", "not-ready"].map((taint) => ({
   tolerationSeconds: 5,
 }));
 
-/** The Deployment that archives the cluster. Its token allows nothing else. Null without `spec.backup`. */
+/** The Deployment of the archiver, which backs the cluster up continuously. Null without `spec.backup`. */
 export function archiver(
   cluster: PaxosCluster,
   { assignsUsers = false, archives = true }: Given = {},

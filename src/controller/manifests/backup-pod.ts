@@ -6,7 +6,7 @@ import { backupLabels } from "./labels.ts";
 import { podTemplate, type Role } from "./pod-template.ts";
 
 export interface BackupPod extends Omit<Role, "containers"> {
-  /** Only the archiver may write to the archive. */
+  /** Set for the archiver's pod. All other pods mount the archive read-only. */
   readonly archives?: true;
   /** Undefined for a pod that needs no archive. */
   readonly place: BackupPlace | undefined;

@@ -20,7 +20,9 @@ export function recordIn(metadata: Metadata | undefined): string | undefined {
   return metadata?.annotations?.[GIVEN_METADATA_ANNOTATION];
 }
 
-/** A merge patch of a claim's metadata. It replaces what an earlier spec has given. */
+/**
+ * A merge patch that gives a claim the labels and annotations of `spec.storage`, and removes those of earlier specs.
+ */
 export function claimMetadataPatch(cluster: PaxosCluster, live: Metadata | undefined): object {
   const earlier = parseRecord(recordIn(live));
   const { labels, annotations } = claimMetadata(cluster);

@@ -1,6 +1,6 @@
 import type { Difference } from "./subset.ts";
 
-/** Enough for an image reference with a digest. */
+/** Longer values are truncated in messages. This is enough for an image reference with a digest. */
 const MAX_VALUE_CHARS = 120;
 
 /** Formats a difference as the live value followed by the desired one, such as "spec.replicas 3 → 5". */

@@ -7,9 +7,9 @@ import { KEY_VOLUME } from "./pod-template.ts";
 export const CONTAINER = "synod";
 export const DATA_MOUNT = { name: DATA_CLAIM, mountPath: "/var/lib/synod" } as const;
 export const KEY_MOUNT = { name: KEY_VOLUME, mountPath: "/etc/synod/key", readOnly: true } as const;
-/** A file in the key directory. */
+/** The file with the password of etcd's root user, mounted in the member's key directory. */
 export const ROOT_PASSWORD_FILE = "etcd-root-password";
-/** A subdirectory, because the root of a new file system contains lost+found. */
+/** The member's data directory. It is not the volume's root, because that contains lost+found. */
 export const DATA_DIR = `${DATA_MOUNT.mountPath}/data`;
 /** How long a member waits for the lock on its data directory. After a forced deletion, the old process may hold it. */
 const DIRECTORY_WAIT_SECONDS = 120;
@@ -29,7 +29,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       ...etcdArguments(cluster),
     ],
     env: [
-      // For commands that run with `kubectl exec`.
+      // Lets synod commands that run through `kubectl exec` find the cluster key.
       { name: "SYNOD_KEY_DIR", value: KEY_MOUNT.mountPath },
       ...(spec.holdStateVersion === undefined
         ? []
@@ -50,7 +50,7 @@ function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): s
   const scheme = spec.etcd.tls === false ? "http" : "https";
   const url = `${scheme}://$(POD_NAME).${namesOf(name).members}.${namespace}.svc:${ETCD_PORT}`;
   const address = `[::]:${ETCD_PORT}`;
-  // Without a scheme, the port requires a client certificate from the CA in the key directory.
+  // Without a root password, give --etcd-listen no scheme. That makes the etcd port require a client certificate.
   if (spec.etcd.rootPasswordSecret === undefined) return ["--etcd-listen", address, "--etcd-advertise", url];
   const file = `${KEY_MOUNT.mountPath}/${ROOT_PASSWORD_FILE}`;
   return ["--etcd-listen", `${scheme}://${address}`, "--etcd-advertise", url, "--etcd-root-password-file", file];

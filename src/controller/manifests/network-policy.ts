@@ -19,7 +19,7 @@ const PROMETHEUS = { [NAME_LABEL]: "prometheus" };
 /** Some distributions run their DNS pods on 5353. A policy applies to the pod's port, not the Service's. */
 const DNS_PORTS = [53, 5353];
 
-/** The JSON form. The client library's type names the field `_from`, for its own serializer. */
+/** An ingress rule as the API server takes it. The client library's type does not fit: it calls `from` `_from`. */
 interface IngressRule {
   readonly from: readonly V1NetworkPolicyPeer[];
   readonly ports: readonly V1NetworkPolicyPort[];
@@ -96,7 +96,8 @@ function clientsAndMonitoring(cluster: PaxosCluster, prometheus: readonly V1Netw
   // Outside clients arrive with their own address, a node's or the load balancer's. No peer matches all of these.
   if (clients === undefined && (service?.type ?? "ClusterIP") !== "ClusterIP")
     return [toMembers([]), ...(etcd === undefined ? [] : [toMembers([], ETCD_PORT)])];
-  // No access rule covers clients without a token, and etcd clients have their Secrets in the cluster's namespace.
+  // Also admit the cluster's own namespace for anonymous clients, which no access rule names, and for etcd clients,
+  // whose certificate Secrets are there.
   const own = [cluster.metadata.namespace];
   return [
     toMembers(clients ?? clientNamespaces(cluster, security?.clients === "Accept" ? own : [])),
@@ -112,7 +113,7 @@ function clientNamespaces(cluster: PaxosCluster, more: readonly string[]): V1Net
   );
 }
 
-/** Anybody can give a pod these labels, so a peer always names its namespace. */
+/** Selects pods by label, but only in these namespaces, because anybody could put the labels on a pod elsewhere. */
 function podsIn(namespaces: readonly string[], matchLabels: Record<string, string>): V1NetworkPolicyPeer[] {
   return [...new Set(namespaces)].map((namespace) => ({ ...allOf(namespace), podSelector: { matchLabels } }));
 }

@@ -25,10 +25,13 @@ const OUTSIDE_MESHES = {
 export const KEY_VOLUME = "key";
 const POD_NAME = { name: "POD_NAME", valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } } };
 
-/** The fields in which one kind of pod differs from the others. */
+/** The pod fields that are specific to one kind of pod: a member, the archiver or a job. */
 export interface Role extends V1PodSpec, Pick<V1ObjectMeta, "labels" | "annotations"> {}
 
-/** Adds the spec's settings for all pods to a role. If two variables or mounts collide, the role's wins. */
+/**
+ * Builds a pod template from the PaxosCluster's settings for all pods and the fields of one kind of pod. If two
+ * variables or mounts collide, the one for that kind of pod wins.
+ */
 export function podTemplate(cluster: PaxosCluster, { labels, annotations, ...role }: Role, assignsUsers: boolean) {
   const { spec } = cluster;
   const { priorityClassName, imagePullSecrets, affinity: { nodeAffinity } = {} } = spec;
@@ -62,13 +65,13 @@ export function podTemplate(cluster: PaxosCluster, { labels, annotations, ...rol
 
 function completeContainer(cluster: PaxosCluster, own: V1Container): V1Container {
   const { image, imagePullPolicy, extraEnv, extraEnvFrom, extraVolumeMounts, securityContext } = cluster.spec;
-  // A mount may name one of the members' own volumes, which other pods lack.
+  // Drop `extraVolumeMounts` of the data or key volume from containers that lack that volume, such as the archiver.
   const lacking = [DATA_CLAIM, KEY_VOLUME].filter((name) => !own.volumeMounts?.some((mount) => mount.name === name));
   const mounts = extraVolumeMounts?.filter(({ name }) => !lacking.includes(name));
   return {
     image,
     ...(imagePullPolicy && { imagePullPolicy }),
-    // Each of these containers holds the whole state in memory.
+    // The archiver and jobs default to a member's resources, because they too hold the whole state in memory.
     resources: resourcesOf(cluster),
     ...own,
     env: union("name", [POD_NAME, ...(own.env ?? [])], extraEnv),
@@ -90,7 +93,7 @@ function union<T>(key: keyof T, own: readonly T[] = [], extra: readonly T[] = []
   return [...own, ...extra.filter((item) => own.every((each) => each[key] !== item[key]))];
 }
 
-/** A resource with a limit needs no default, because Kubernetes then requests the limit. */
+/** `spec.resources` plus default requests. A resource with a limit gets none: Kubernetes then requests the limit. */
 export function resourcesOf({ spec: { resources } }: PaxosCluster): V1ResourceRequirements {
   const defaults = Object.entries(REQUESTS).filter(([name]) => resources?.limits?.[name] === undefined);
   return { ...resources, requests: { ...Object.fromEntries(defaults), ...resources?.requests } };

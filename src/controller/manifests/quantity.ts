@@ -14,7 +14,7 @@ const SUFFIXES: Readonly<Record<string, number>> = {
   Pi: 2 ** 50,
   Ei: 2 ** 60,
 };
-/** Divisors, because 700 / 1e3 is exactly 0.7 and 700 * 1e-3 is not. */
+/** The divisor for each fractional suffix, as in 700m. Dividing is more exact: 700 / 1e3 is 0.7, 700 * 1e-3 is not. */
 const FRACTIONS: Readonly<Record<string, number>> = { m: 1e3, u: 1e6, n: 1e9 };
 
 /** Parses a Kubernetes quantity such as 1Gi, 500m or 1e3; null for any other text. */

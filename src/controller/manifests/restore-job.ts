@@ -47,8 +47,8 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
 }
 
 /**
- * Unless the source is the end of the cluster's own archive, the pod first looks there for later data. That takes its
- * own container, because the two places can have different credentials.
+ * An init container that fails the restore if the cluster's own archive (`spec.backup`) has later data. Not needed when
+ * restoring the end of that archive. It is a separate container because `source` can have other credentials.
  */
 function staleCheck(cluster: PaxosCluster, source: RestoreSpec): Pick<V1PodSpec, "initContainers" | "volumes"> {
   const { backup } = cluster.spec;
@@ -58,7 +58,7 @@ function staleCheck(cluster: PaxosCluster, source: RestoreSpec): Pick<V1PodSpec,
   const isOwn = sameServer && locationIn(source, cluster, source.path?.replace(/\/+$/, "")) === archive;
   if (isOwn && pointFlags(source).length === 0) return {};
   const { env, volumes, mounts } = accessTo(backup, true);
-  // A pod cannot have the same claim twice.
+  // Reuse the source's volume if both archives are on one claim, because a pod cannot list a claim twice.
   const sameClaim = sameServer && backup.claimName !== undefined;
   const renamed = <T extends { name: string }>(each: T): T => ({ ...each, name: `${each.name}-own` });
   const check = {

@@ -45,7 +45,7 @@ function service(cluster: PaxosCluster, metadata: V1ObjectMeta, own: V1ServiceSp
   return { apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP", ...own, ports: portsOf(cluster) } };
 }
 
-/** Only named ports get SRV records. */
+/** The ports of a Service. Each has a name, because only named ports get DNS SRV records. */
 function portsOf({ spec }: PaxosCluster): V1ServicePort[] {
   const named = (name: string, port: number): V1ServicePort => ({ name, protocol: "TCP", port, targetPort: name });
   return [named(MEMBER_PORT_NAME, MEMBER_PORT), ...(spec.etcd === undefined ? [] : [named(ETCD_PORT_NAME, ETCD_PORT)])];

@@ -13,7 +13,7 @@ import { claimMetadata } from "./claim-metadata.ts";
 const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
 /** Time for a member to hand over leadership and sync its data before it exits. */
 const GRACE_SECONDS = 30;
-/** Readable by the owner and the group. The pod's user belongs to that group. */
+/** The mode of the mounted key files. The member reads them through its group. */
 const KEY_MODE = 0o440;
 /**
  * Anti-affinity weights. Spreading over zones matters more than over nodes, because a zone fails with all its nodes.
@@ -85,7 +85,7 @@ function memberRole(cluster: PaxosCluster): Role {
  * zones would not work: on nodes without a zone, it makes the scheduler ignore the constraint for nodes too.
  */
 function spreading({ metadata, spec: { affinity, topologySpreadConstraints } }: PaxosCluster): Partial<V1PodSpec> {
-  // Without a selector, a rule would match no pods and have no effect.
+  // Default each spread constraint's selector to the member pods. Without a selector, it would match no pods.
   const members = { labelSelector: { matchLabels: memberLabels(metadata.name) } };
   const spread = topologySpreadConstraints?.map((constraint) => ({ ...members, ...constraint }));
   if (spread !== undefined) return { ...(affinity && { affinity }), topologySpreadConstraints: spread };
@@ -101,7 +101,7 @@ function keyVolume({ metadata, spec }: PaxosCluster): V1Volume {
   const password = spec.etcd?.rootPasswordSecret;
   if (password === undefined) return { name: KEY_VOLUME, secret: { secretName, defaultMode: KEY_MODE } };
   const items = [{ key: password.key ?? "password", path: ROOT_PASSWORD_FILE }];
-  // Optional, so that a missing password closes only the etcd port, and the member can say why.
+  // Mount the root password as optional, so that the member still starts without it. Only its etcd port stays closed.
   const sources = [{ secret: { name: secretName } }, { secret: { name: password.name, items, optional: true } }];
   return { name: KEY_VOLUME, projected: { sources, defaultMode: KEY_MODE } };
 }

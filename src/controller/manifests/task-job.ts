@@ -7,10 +7,10 @@ import { backupPod } from "./backup-pod.ts";
 import { DATA_MOUNT } from "./member-container.ts";
 import { ownedMetadata } from "./owner.ts";
 
-/** A task, and what its pod must reach. */
+/** The task of a job, and the member volume, archive and node that its pod needs. */
 export interface Work {
   readonly task: Task;
-  /** The member whose volume it mounts. */
+  /** The ordinal of the member whose volume the job mounts. */
   readonly ordinal?: number;
   readonly place?: BackupPlace | undefined;
   readonly node?: string | undefined;

@@ -32,7 +32,7 @@ interface Stream {
   info: LeaderInfo | null;
   elections: readonly WonElection[];
   lastEventId: string;
-  /** A member first replays missed events. Then it sends the event `leader`. */
+  /** Whether the member is still replaying the events that were missed. Its event `leader` ends the replay. */
   replaying: boolean;
 }
 
@@ -53,7 +53,7 @@ const LEADER_EVENTS = new Set(["leader", "leaderChanged"]);
 const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
 /** A connection that is idle for this long is considered broken. Members send a heartbeat every 15 s. */
 const IDLE_MS = 40_000;
-/** Enough for 250 clusters of the maximum size, 9 voters and 9 learners. */
+/** The most event streams, at one per member pod. Enough for 250 clusters of 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
 /**
  * Keeps one namespace from using all streams. A cluster without streams still gets its leader published by the next

@@ -20,7 +20,8 @@ const MEMBERS_MS = 2_500;
  */
 const CHANGE_MS = 5_000;
 /**
- * A real member answers with a few KiB. But a pod can run any image, and all clusters share the controller's memory.
+ * The size limit of a member's response. A real one has a few KiB, but a pod with a hostile image could otherwise
+ * exhaust the controller's memory.
  */
 const MAX_ANSWER_BYTES = 128 * 1024;
 

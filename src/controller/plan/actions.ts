@@ -31,8 +31,8 @@ export type Action =
   /** Server-side apply of the fields that the controller manages. */
   | { readonly type: "apply"; readonly object: KubernetesObject }
   /**
-   * Deletes the StatefulSet but not its pods; the next pass recreates it. Needed to change immutable fields. `dryRun`
-   * has all other changes. If the API server refuses it, the StatefulSet stays, because its successor would fail too.
+   * Deletes the StatefulSet but not its pods, so that the next pass recreates it with changed immutable fields. First
+   * tries `dryRun`, which has only the mutable changes. If the API server refuses those, nothing is deleted.
    */
   | { readonly type: "recreateStatefulSet"; readonly uid: string; readonly dryRun: KubernetesObject }
   | {
@@ -74,7 +74,7 @@ export type Action =
   | { readonly type: "removeMember"; readonly id: string; readonly name: string; readonly configuration: number }
   /** `to` is the id of a voter. */
   | { readonly type: "transferLeadership"; readonly to: string }
-  /** Ends the alert about writes that are not archived. An archiver that still runs undoes this. */
+  /** Tells the members to stop expecting an archiver, which ends the alert about unarchived writes. */
   | { readonly type: "forgetArchive" }
   /**
    * Makes the member in that pod delete its data and come back as a new member. The member refuses unless it was
@@ -116,7 +116,7 @@ export interface Plan {
   readonly notices: readonly Notice[];
   /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;
-  /** The leader for its ConfigMap. Usually an event has published it already, but somebody may have deleted that. */
+  /** The leader to publish in the leader ConfigMap. Every pass does so, in case somebody has deleted the ConfigMap. */
   readonly leader?: Leadership | null;
   /** When to run the next pass even if no watch reports a change. Null if the cluster is idle. */
   readonly againMs: number | null;

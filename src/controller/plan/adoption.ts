@@ -15,12 +15,12 @@ export function adoptedCluster({ observed, clusterId, name }: ClusterState): rea
   if (clusterId === null || cluster.status?.clusterId !== undefined) return [];
   const names = namesOf(name);
   const set = objects.get(`StatefulSet/${names.statefulSet}`);
-  // With a name conflict, no member of this PaxosCluster runs.
+  // Report nothing if somebody else's StatefulSet has the name, because no member of this PaxosCluster runs then.
   if (set !== undefined && belonging(cluster, set) === "other") return [];
   const own = (key: string): V1Job | undefined =>
     controllerOf(objects.get(key) ?? {})?.uid === cluster.metadata.uid ? objects.get(key) : undefined;
   const restored = (own(`Job/${names.restoreJob}`)?.status?.succeeded ?? 0) > 0;
-  // A PaxosCluster writes its own bootstrap record only after it has created its StatefulSet.
+  // The bootstrap record can be this PaxosCluster's own only if its StatefulSet exists, which is created first.
   const bootstrapped = bootstrap !== null && own(`StatefulSet/${names.statefulSet}`) !== undefined;
   if (restored || bootstrapped) return [];
   const message = [

@@ -10,9 +10,9 @@ import type { Observed, RecentWrites } from "./observed.ts";
 import type { Reason } from "./step.ts";
 
 const BACK_OFF = { firstMs: 1_000, mostMs: 30_000 };
-/** A write that was not repeated for this long has succeeded. */
+/** An object's back-off is reset once the controller has not had to write it again for this long. */
 const RESET_MS = 2 * BACK_OFF.mostMs;
-/** Fewer failures are not reported, because a person may edit an object a few times in a row. */
+/** Report an object once it was reverted this many times. A person may well edit one a few times in a row. */
 const REPORTED_FAILURES = 4;
 
 /** Names the object that an action sets, and its desired content. Null for other actions, such as a promotion. */
@@ -37,7 +37,7 @@ function unexpired({ recentWrites = new Map(), nowMs }: Observed): RecentWrites 
   return new Map([...recentWrites].filter(([, { atMs }]) => Math.abs(nowMs - atMs) < RESET_MS));
 }
 
-/** The recent write that an action would repeat. A changed spec gives another content, and so is applied at once. */
+/** The recent write of the same content to the same object, if there is one. Only such repeats are backed off. */
 function repeatedBy(action: Action, observed: Observed) {
   const [target = "", content = null] = writeOf(action, observed) ?? [];
   const last = unexpired(observed).get(target);

@@ -48,7 +48,7 @@ export function backedUp(clusterState: ClusterState): Verdict | null {
   if (error !== undefined)
     return failing("BackupFailing", `The archiver fails. ${withVolumeCure(error, cluster)} ${see}`);
   if (archive === null) return failing("BackupFailing", `Only other archives have reported to the members. ${see}`);
-  // A person pastes this text, so an archiver must not be able to add a command to it.
+  // Remove shell metacharacters from the command that the archiver suggests, because a user will paste it.
   const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");
   if (choose) return failing("Contested", chooseAdvice(`kubectl exec -it ${deployment} -- ${choose}`));
   if (age !== undefined) return failing(archive.revision === null ? "InProgress" : "BackupFailing", see);
@@ -79,7 +79,9 @@ function wasRemoved(clusterState: ClusterState): boolean {
   return spec.backup === undefined && had && archive !== null && archive?.expected !== false;
 }
 
-/** The newest report about `spec.backup`. Null if the members know only other archives. */
+/**
+ * The status of the archive in `spec.backup`, from the most up-to-date member. Null if it knows only other archives.
+ */
 function archiveOf({ members, clusterId }: ClusterState) {
   const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
   const newest = own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0];

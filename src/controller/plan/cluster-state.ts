@@ -38,7 +38,7 @@ export function clusterStateOf(observed: Observed): ClusterState {
   return { observed, name, desired, clusterId, pods, members, configuration, stable: stableOf(configuration) };
 }
 
-/** A response from an earlier pod says nothing about the current one, and the plan ignores terminating pods. */
+/** Whether a member's response came from the pod that has its ordinal now, and that pod is not terminating. */
 function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyMap<number, ObservedPod>): boolean {
   const pod = pods.get(member.ordinal);
   return (
@@ -50,9 +50,8 @@ function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyM
 }
 
 /**
- * Without a bootstrap record and without a status, only the volumes can tell which cluster this is, and one of them may
- * come from another cluster. So every desired member must have responded, and all that belong to a cluster must report
- * the same one.
+ * The cluster id from the bootstrap record, a recovery or the status. Failing those, the id that the members report,
+ * but only if all have responded and agree, because one volume may come from another cluster.
  */
 function clusterIdOf(observed: Observed, desired: number, members: ReadonlyMap<number, ObservedMember>): string | null {
   if (isRecordLeftOver(observed)) return null;
@@ -122,7 +121,7 @@ export function quorumLostMs({ observed: { cluster, nowMs } }: ClusterState, sta
   return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
 }
 
-/** Whether the condition of a new cluster has never been true. Its reason records that for the next controller. */
+/** Whether the cluster is in its first start: the condition `type` has never been true, as its reason shows. */
 export function isStarting({ cluster, bootstrap }: Observed, type: "Ready" | "Quorate" = "Ready"): boolean {
   return (cluster.status?.conditions ?? []).some(
     (each) =>

@@ -17,7 +17,7 @@ import { remarksOn } from "./unmet-fields.ts";
 import { faultsAmong } from "./warnings.ts";
 import { recovering } from "./recovery.ts";
 
-/** A shorter loss of the quorum is usually a restart of pods, and no reason to suggest a recovery. */
+/** Conditions suggest a recovery only after this long without a quorum. A shorter outage is usually a pod restart. */
 const LONG_OUTAGE_MS = 120_000;
 
 /** The conditions that apply. Each keeps its transition time until its status changes. */
@@ -54,7 +54,7 @@ export function conditionsOf(clusterState: ClusterState, findings: Findings): re
     const previous = previousOf(type);
     const verdict = verdicts[type];
     if (verdict === null) return [];
-    // The time of a stop does not count as an outage.
+    // Reset the transition time when a stopped cluster starts, so that the stop does not count as an outage.
     const started = previous?.reason === STOPPED.reason && verdict.reason !== STOPPED.reason;
     const lastTransitionTime =
       previous?.status === verdict.status && !started ? previous.lastTransitionTime : rfc3339(nowMs);
@@ -145,7 +145,7 @@ function withCause(verdict: Verdict, cause: Reason | undefined): Verdict {
   return cause === undefined ? verdict : { ...verdict, message: `${verdict.message} ${cause.message}` };
 }
 
-/** Why a member says that it is not ready, in brackets. The reason for a fence is long, and `Degraded` has it. */
+/** Why a member is not ready, in parentheses. Empty for a fenced member, which the condition Degraded explains. */
 function reasonOf(member: ObservedMember | undefined): string {
   return member === undefined || member.health.ready || member.fence !== null ? "" : ` (${member.health.reason})`;
 }

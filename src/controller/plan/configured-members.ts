@@ -10,7 +10,7 @@ export function learnersOf({ members }: ObservedConfiguration): readonly Configu
   return members.filter(({ role }) => role === "learner");
 }
 
-/** The leader does not report contact with itself. A member whose state is unknown counts as dead. */
+/** Whether a member is the leader, or the leader reports it as live. An unknown state counts as dead. */
 export function isLive({ live, leader }: ConfiguredMember): boolean {
   return live === true || leader;
 }

@@ -40,7 +40,10 @@ export function appliedFingerprintOf({ metadata }: KubernetesObject): string | u
 /** Fields of the StatefulSet that administrators may change: registries, resources and the size of volumes. */
 const HARMLESS = ["template", "volumeClaimTemplates"];
 
-/** Administrators may add rules to a network policy. If it cuts the members off, the missing leader is reported. */
+/**
+ * Whether a difference from the desired object can break the cluster. NetworkPolicies are exempt, because
+ * administrators may add rules. If those cut the members off, the missing leader is reported instead.
+ */
 function isHarmful({ kind }: KubernetesObject, { steps: [first, second] }: Difference): boolean {
   return first === "spec" && kind !== "NetworkPolicy" && !HARMLESS.includes(String(second));
 }

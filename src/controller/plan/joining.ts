@@ -36,7 +36,7 @@ function stepOf(clusterState: ClusterState, stable: ObservedConfiguration, membe
   );
 }
 
-/** The member is not fenced, and this configuration has never listed it. */
+/** Whether a member may be added: it is not fenced, not in the configuration, and was never removed from it. */
 function canJoin({ members, removed }: ObservedConfiguration, member: ObservedMember): boolean {
   return member.fence === null && !removed.includes(member.id) && members.every(({ id }) => id !== member.id);
 }

@@ -10,7 +10,7 @@ import { type Step, wait, nameList } from "./step.ts";
 const ANNOUNCE_MS = 15_000;
 /** Time between passes until all members have loaded a new key. */
 const POLL_MS = 1_000;
-/** Once the key is older than this, the usual time between passes is enough. */
+/** For this long after a new cluster key is created, the controller polls often to see whether members have it. */
 const POLL_OFTEN_MS = 120_000;
 
 /**
@@ -57,10 +57,7 @@ function announceKey(clusterState: ClusterState, { current, madeMs }: ObservedSe
   });
 }
 
-/**
- * Members reject calls signed with a key that they have not read yet, unless the call can fall back on the previous
- * key.
- */
+/** Waits until all responding members have loaded the current cluster key. Null if they have. */
 export function awaitKey({ members, observed: { secret, nowMs }, name }: ClusterState): Step | null {
   const lacking = secret === null ? [] : lackingKey(members, secret.current);
   if (secret === null || lacking.length === 0) return null;

@@ -41,7 +41,7 @@ export function strandedMembers(clusterState: ClusterState): readonly Stranded[]
 function whyStranded(clusterState: ClusterState, ordinal: number, name: string): Stranded["reason"] | null {
   const { nodes, members } = clusterState.observed;
   const pod = clusterState.pods.get(ordinal);
-  // Until the scheduler has given up, the volume may follow the pod to another node.
+  // An unscheduled pod is stranded only once it is Unschedulable. Before that, it may still get another node.
   if (pod === undefined || (pod.node === null && pod.waiting !== "Unschedulable")) return null;
   const silent = members.every(({ podUid }) => podUid !== pod.uid) && downMs(clusterState, ordinal) >= SILENT_MS;
   if (nodes === null) return silent && (pod.node === null || pod.running) ? "suspected" : null;
@@ -70,7 +70,7 @@ export function canSpare(clusterState: ClusterState, ordinal: number): boolean {
   const { stable, name, observed } = clusterState;
   if (stable === null || observed.claims.some((claim) => claim.terminating && claim.ordinal !== ordinal)) return false;
   const voters = votersOf(stable);
-  // A member may still work on a lost node, but Kubernetes is about to delete its pod.
+  // Do not count members on lost nodes, even if they still respond: Kubernetes is about to delete their pods.
   const going = [{ ordinal }, ...strandedMembers(clusterState)].map((each) => podName(name, each.ordinal));
   const others = voters.filter(
     (voter) => !going.includes(voter.name) && voter.live === true && voter.caughtUp === true,

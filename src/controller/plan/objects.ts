@@ -153,7 +153,7 @@ function recreate(desired: V1StatefulSet, live: V1StatefulSet | null): Action[] 
   if (uid === undefined || live?.spec === undefined) return [];
   const { spec } = live;
   const kept = Object.fromEntries(IMMUTABLE.map((field) => [field, spec[field]]));
-  // The old selector must match the pods' labels.
+  // Add the live selector's labels to the dry run's pod template, because the API server requires them to match.
   const { metadata, spec: pod } = desired.spec?.template ?? {};
   const template = {
     metadata: { ...metadata, labels: { ...metadata?.labels, ...spec.selector.matchLabels } },
@@ -175,7 +175,7 @@ function deleteUnwanted(clusterState: ClusterState, desired: readonly Kubernetes
     `NetworkPolicy/${networkPolicy}`,
     `NetworkPolicy/${backupNetworkPolicy}`,
     `Deployment/${archiver}`,
-    // A job that keeps trying must not reach a volume that is now in other use.
+    // Delete the restore job when it is no longer needed, so that a retry cannot touch a volume in use.
     ...(needsFinishedJob(clusterState.observed) ? [] : [`Job/${restoreJob}`]),
   ]
     .filter((key) => !wanted.has(key))
@@ -194,7 +194,7 @@ function deletionOf({ kind, apiVersion, metadata }: KubernetesObject): Action[] 
   return isKnown && deletionTimestamp === undefined ? [{ type: "deleteObject", kind, apiVersion, name, uid }] : [];
 }
 
-/** The claim has no owner and is never changed here, so it only matters whether it exists. */
+/** Creates a volume claim unless it exists. An existing claim is never updated here. */
 function applyClaim({ observed }: ClusterState, claim: KubernetesObject): Action[] {
   return observed.claims.some(({ name }) => name === claim.metadata?.name) ? [] : [{ type: "apply", object: claim }];
 }
@@ -207,9 +207,9 @@ function stateOf({ observed: { cluster, objects } }: ClusterState, key: string):
   return ({ ours: "ours", deleted: "terminating", other: "taken" } as const)[belonging(cluster, live)];
 }
 
-/** Retry when members have been unready for this long. */
+/** The creation of a missing pod is retried only once the cluster has been unready for this long. */
 const UNREADY_MS = 5_000;
-/** The delay between retries, and between the StatefulSet's creation and the first retry. */
+/** The delay before each attempt to make the StatefulSet create a missing pod. */
 const RECREATE_MS = 10_000;
 
 /**
@@ -236,7 +236,7 @@ function retryPodCreation({ observed, pods, name }: ClusterState): readonly Acti
   return [{ type: "touchStatefulSet", at: rfc3339(nowMs) }];
 }
 
-/** The delay between retries, and between the pod's creation and the first retry. */
+/** The delay before each attempt to make Kubernetes schedule a pending pod whose volume is already bound. */
 const RESCHEDULE_MS = 10_000;
 
 /**

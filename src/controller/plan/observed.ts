@@ -63,7 +63,7 @@ export interface ObservedClaim {
   readonly askedFor: { readonly size: string; readonly atMs: number } | null;
   /** Whether Kubernetes deletes the claim together with the PaxosCluster. */
   readonly owned: boolean;
-  /** The record of the labels and annotations that the claim has from the spec, if it has any. */
+  /** The labels and annotations that the claim got from `spec.storage`, as JSON. */
   readonly givenMetadata?: string | undefined;
 }
 
@@ -170,7 +170,7 @@ export interface ObservedCredentials {
 
 /** An object that a field of the spec names, and a sentence that says what is wrong with it. */
 export interface MissingObject {
-  /** Null if the sentence says that some objects were not checked. */
+  /** The spec field that names the object. Null if `message` only says that some objects were not checked. */
   readonly field: string | null;
   readonly message: string;
 }

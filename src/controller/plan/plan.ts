@@ -69,7 +69,7 @@ export function plan(observed: Observed): Plan {
   const clusterState = clusterStateOf(observed);
   const own = planCluster(clusterState);
   const paused = cluster.spec.paused === true;
-  // Neither of these is part of a roll-out, so the conditions and the time of the next pass ignore them.
+  // Copy the connect ConfigMap and send peer addresses. Neither affects the conditions or the time of the next pass.
   const shared = paused ? NOTHING : planSharedConnect(observed);
   const addresses = paused ? [] : sendPeerAddresses(clusterState);
   return {
@@ -88,7 +88,8 @@ function planCluster(clusterState: ClusterState): Plan {
   const { observed, desired } = clusterState;
   if (observed.cluster.spec.paused === true || observed.unusable.length > 0) return reportOnly(clusterState);
   const refused = refusalsOf(observed).length > 0;
-  // A running cluster still needs repairs and credentials. But it cannot start or scale without its StatefulSet.
+  // If the spec's privileges are refused, the StatefulSet is not applied, so a cluster cannot start or scale. One that
+  // already has its size still gets repairs and credentials.
   if (refused && observed.statefulSet?.replicas !== desired) return reportOnly(clusterState);
   return startOver(clusterState) ?? planAll(clusterState, refused);
 }
@@ -107,7 +108,7 @@ function reportOnly(clusterState: ClusterState): Plan {
 /** Whether nothing is expected to change: no member is down, nothing is in progress, and no problem may clear. */
 function isIdle({ members = [], conditions = [] }: PaxosClusterStatus = {}): boolean {
   const lasting = ["AsExpected", "Stopped", "CannotTell", "PoorlySpread", "PlainClientsAccepted"];
-  // The next pass removes Ready from a stopped cluster.
+  // Not idle while Ready is not true. Even a stopped cluster needs one more pass, which removes that condition.
   if (conditions.some(({ type, status }) => type === "Ready" && status !== "True")) return false;
   return members.every(({ downSince }) => !downSince) && conditions.every(({ reason }) => lasting.includes(reason));
 }
@@ -242,7 +243,7 @@ function upkeepReason(
   if (restoring !== null) return restoring;
   if (awaited)
     return inProgress("Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.");
-  // No pod looks outdated until Kubernetes has seen the new StatefulSet.
+  // Also report progress until Kubernetes has processed the new StatefulSet, because old pods look current till then.
   return actions.some(({ type }) => type !== "labelLeader") || observed.statefulSet?.specObserved === false
     ? inProgress("Updating the cluster's Kubernetes objects.")
     : null;

@@ -91,8 +91,8 @@ function invalidRules({ observed }: ClusterState): Problem | null {
 }
 
 /**
- * Skipped while an object is unusable: without a readable bootstrap record, members that are still waiting for it would
- * appear to have lost their data.
+ * Reports lost volumes or a lost quorum. Skipped while the bootstrap record or the key Secret is unreadable, because
+ * members that still wait to be bootstrapped would appear to have lost their data.
  */
 function lostCluster(clusterState: ClusterState): Problem | null {
   if (clusterState.observed.unusable.length > 0) return null;
@@ -119,7 +119,7 @@ function allVolumesLost(clusterState: ClusterState): Problem | null {
   const count = Math.max(desired, statefulSet?.replicas ?? 0, claimedOrdinals(clusterState));
   const lost = ordinalsBelow(count).every((ordinal) => {
     const member = members.get(ordinal);
-    // A volume that a scale-down has retained never votes again, so it must not hide the loss.
+    // Count a removed member's volume, left by a scale-down, as lost too: it has data, but never votes again.
     if ((ordinal >= desired || bootstrap === null) && member?.role === "removed") return true;
     return (
       member !== undefined &&
@@ -220,7 +220,7 @@ function foreignVolumes(clusterState: ClusterState): readonly Problem[] {
   }));
 }
 
-/** The message contains no measurements, because every change to it causes a status write. */
+/** Reports members whose CPU is throttled. The message has no numbers, because each change causes a status write. */
 function throttledMembers({ members }: ClusterState): Problem | null {
   const throttled = [...members.values()]
     .filter(({ cpuThrottled }) => cpuThrottled > THROTTLED)
@@ -261,7 +261,7 @@ function rejectedObject(clusterState: ClusterState): Problem | null {
   const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection.message)}`;
   if (!isGrowing(clusterState)) return { reason: "SpecRefused", message, stalls: rejection.permanent };
   return {
-    // The CRD accepts a smaller size only while a condition has this reason.
+    // The CRD lets users lower `storage.size` again only while a condition has this reason.
     reason: "VolumesCannotGrow",
     stalls: rejection.permanent,
     message:
@@ -340,7 +340,7 @@ function failure(
   if (waiting !== null && FAILED.has(waiting)) return waiting === "ErrImagePull" ? "ImagePullBackOff" : waiting;
   if (ready || nowMs - createdMs < (running ? SLOW_MS : UNSTARTED_MS)) return null;
   if (!running) return `not started: ${waiting ?? "it may not be scheduled"}`;
-  // An old pod is unready for a moment whenever its peers restart together.
+  // Do not report an unready pod in a brief outage: even a healthy pod is unready while its peers restart together.
   if (unreadyMs(clusterState.observed) < LEADERLESS_MS) return null;
   const { configuration } = clusterState;
   const votes =

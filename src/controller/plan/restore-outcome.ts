@@ -7,7 +7,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import type { Reason, Verdict } from "./step.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 
-/** The value for `status.origin`. It stays while no member answers. */
+/** The value for `status.origin`: how the cluster was created. Keeps the last value while no member answers. */
 export function originOf({ members, clusterId, observed }: ClusterState): PaxosClusterStatus["origin"] {
   const { origin } = [...members.values()].find(({ cluster }) => cluster !== null && cluster === clusterId) ?? {};
   const { status } = observed.cluster;
@@ -16,7 +16,7 @@ export function originOf({ members, clusterId, observed }: ClusterState): PaxosC
   return { how, at, revision, ...(ancestors[0] && { cluster: ancestors[0].cluster }) };
 }
 
-/** The value for `status.restoredFrom`. It outlives the job. */
+/** The value for `status.restoredFrom`: which backup was restored. It is kept after the restore job is deleted. */
 export function restoredFrom({ observed }: ClusterState): string | undefined {
   const { cluster } = observed;
   return (
@@ -35,7 +35,7 @@ export function restoredOf(clusterState: ClusterState): Verdict | null {
   const origin = originOf(clusterState);
   const done = restoredFrom(clusterState);
   const hasPoint = pointFlags(restoreFrom).length > 0;
-  // Users remove the revision, time or path from `spec.restoreFrom` after a restore. That is no request for another.
+  // A restore still counts as done if the user has since removed its revision, time or path from `spec.restoreFrom`.
   const isDone =
     hasPoint || restoreFrom.path !== undefined ? done === sourceText(cluster, restoreFrom) : done !== undefined;
   if (clusterId !== null && !isDone) {

@@ -43,7 +43,7 @@ export function planRestore({ observed, clusterId }: ClusterState): RestorePlan 
   if (restoreFrom === undefined || clusterId !== null || statefulSet !== null || recovering(observed) !== null)
     return null;
   if (finishedRestore(observed) !== undefined && rulesInPlace(observed)) return null;
-  // The job sees only the first volume. The others may hold a quorum, which would serve beside the restored member.
+  // Do not restore if other members have volumes: they could form a quorum and serve beside the restored member.
   if (finishedRestore(observed) === undefined && claims.some(({ ordinal, terminating }) => ordinal > 0 && !terminating))
     return null;
   return {

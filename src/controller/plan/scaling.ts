@@ -30,7 +30,7 @@ export function planScaleDown(clusterState: ClusterState): Step | null {
   const [learner] = leaving(learnersOf(stable)).sort((one, other) => ordinalOf(other) - ordinalOf(one));
   if (learner !== undefined) return remove(learner);
 
-  // A member still answers while its pod terminates. If its claim is deleted too, it will never come back.
+  // Count a voter whose claim is being deleted as dead. It may still answer, but will not outlive its pod.
   const deleted = new Set(
     clusterState.observed.claims.filter((claim) => claim.terminating).map(({ ordinal }) => ordinal),
   );

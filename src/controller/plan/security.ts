@@ -30,7 +30,7 @@ export function lackingCredentials({ members, observed: { credentials } }: Clust
 }
 
 export function awaitCredentials(clusterState: ClusterState): Step | null {
-  // Waiting does not help a member that rejects a file. The Secure condition reports that case.
+  // Do not wait for members that have rejected a certificate or access file. The Secure condition reports them.
   const lacking = lackingCredentials(clusterState).filter(({ security }) => security.problems.length === 0);
   if (lacking.length === 0) return null;
   const message = `Waiting for ${nameList(lacking)} to load the new certificate or access rules.`;

@@ -57,7 +57,7 @@ function leaderOf(configuration: ObservedConfiguration | null): Pick<PaxosCluste
   return leader === null ? {} : { leader: leader.name, ballot: ballotText(leader.ballot) };
 }
 
-/** Only a leader knows who is up and has caught up. While no leader responds, the previous status is kept. */
+/** The value for `status.members`. Only a leader knows who is up and caught up, so without one the old values stay. */
 function membersOf({
   observed,
   configuration,

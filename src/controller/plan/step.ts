@@ -9,7 +9,7 @@ export interface Reason {
 }
 
 export interface Problem extends Reason {
-  /** Nobody has reported a failure: something only takes long. */
+  /** Set if something merely takes long, such as a pod's start, and Kubernetes has reported no failure. */
   readonly onlySlow?: boolean;
   /**
    * A roll-out cannot finish without a person, so it is Stalled. Helm 4 and Flux then give up at once. So leave this

@@ -43,7 +43,7 @@ export function spreadOf(layout: Layout): Verdict | null {
   };
 }
 
-/** Whether the condition depends on the nodes that run no member. */
+/** Whether several members share a zone or node whose loss would take the quorum. */
 export function isCrowded(layout: Layout): boolean {
   return weakSpots(layout).some(({ pods }) => pods.length > 1);
 }

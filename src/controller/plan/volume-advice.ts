@@ -17,7 +17,10 @@ export function removeCommand(path: string): string {
   return `sh -c 'rm -rf ${path} 2>/dev/null || { sleep 1; rm -rf ${path}; }'`;
 }
 
-/** Empties the volumes before it deletes their claims. The chart's README has the same command. */
+/**
+ * The shell command that deletes a cluster with its data. It empties the volumes first, because some provisioners keep
+ * the files of a deleted claim. The chart's README has the same command.
+ */
 export function deleteCommand({ metadata: { name, namespace } }: PaxosCluster): string {
   const kubectl = `kubectl -n ${namespace}`;
   return (

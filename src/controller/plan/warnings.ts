@@ -4,10 +4,7 @@ import type { Observed } from "./observed.ts";
 import { isStarting } from "./cluster-state.ts";
 import type { Problem } from "./step.ts";
 
-/**
- * The problems that count as faults. Mere slowness is none during the first start, which may take any time. Later it
- * is, because the cluster lacks a member that it had.
- */
+/** The problems that count as faults: all of them, except mere slowness during the cluster's first start. */
 export function faultsAmong(observed: Observed, problems: readonly Problem[]): readonly Problem[] {
   return problems.filter(({ onlySlow }) => !(onlySlow && isStarting(observed)));
 }

@@ -10,7 +10,7 @@ import type { LocalNode } from "../../local/local-node.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
-/** The pause after each poll, so a slow answer only makes the polls rarer. */
+/** The pause between two reads of the cluster's pods. */
 const POLL_MS = 1_000;
 
 /** The actions on a member's pod. Kubernetes replaces the pod immediately. */

@@ -10,11 +10,13 @@ import { withVolumeCure } from "../plan/volume-advice.ts";
 import { outcomeOf } from "../reconcile/observe-backup-pods.ts";
 import { STEP_MS, type Target } from "./target.ts";
 
-/** On jobs and their pods: the id of their command. A recovery takes that of its new cluster. */
+/**
+ * The label that ties jobs and their pods to one run of a command. A recovery uses its new cluster's id as the value.
+ */
 export const JOB_LABEL = "synod.dev/recovery";
 /** Time for a pod to get its node, its image and its volumes. */
 const START_MS = 180_000;
-/** Time for a quota to get room again, when other pods have just ended. */
+/** How long to wait while Kubernetes refuses a job's pod. A quota takes time to free up after other pods end. */
 const REFUSED_MS = 30_000;
 const MAKE_ROOM =
   "A job needs as much room as a member. Raise the quota. Or set spec.replicas to 0 for this command, which stops the members.";
@@ -25,7 +27,7 @@ interface Job<Result> extends Work {
   readonly id: string;
   /** What to do if the member's volume may be the cause of a failure. */
   readonly advice?: string;
-  /** For a task that answers while its pod runs. Undefined means not yet. */
+  /** Polls the running pod for its result, for tasks that serve one. Resolves with undefined if it is not ready yet. */
   readonly ask?: (pod: string) => Promise<Result | undefined>;
 }
 
@@ -81,7 +83,8 @@ async function refusalOf({ client, namespace }: Target, name: string, { metadata
 export function failureOf(what: string, pod: V1Pod, refusal?: string, advice = ""): SynodError {
   const { error = "", crash, obstacle = refusal } = outcomeOf(pod);
   const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error) ?? [];
-  // A pod that cannot mount its volume has a node, but no message. The scheduler lists the causes for all nodes.
+  // Blame the volume for a crash that may be a disk error, if the scheduler names only volumes as causes, or if the pod
+  // has a node but no message, which is how a failed mount looks.
   const mayBeVolume = crash
     ? code === "SYNOD_ERR_DISK" || (!said && crash.includes("exit code 1 "))
     : !refusal &&

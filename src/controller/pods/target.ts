@@ -18,9 +18,9 @@ import { repeatCommand } from "../plan/disaster-commands.ts";
 import { connectionFromEnvironment } from "../kube/kube-config.ts";
 import type { KubernetesFlags } from "./connect-to-pods.ts";
 
-/** The pause after each poll, so a slow answer only makes the polls rarer. */
+/** The pause between two checks while a command waits for Kubernetes. */
 const POLL_MS = 500;
-/** The longest wait for one step. It only ends the command, and a repeat waits again. */
+/** A command gives up after waiting this long for one step. Running the command again resumes the wait. */
 export const STEP_MS = 1_800_000;
 const NEVER = new AbortController().signal;
 
@@ -30,7 +30,7 @@ export class Target {
   readonly client: KubeClient;
   readonly namespace: string;
   readonly name: string;
-  /** The record that this command acts on. Undefined before the first read. */
+  /** The PaxosCluster's recovery annotation as this command expects it. Undefined before the first read. */
   #record: Recovery | null | undefined;
 
   static async open(flags: KubernetesFlags): Promise<Target> {
@@ -60,14 +60,14 @@ export class Target {
     return all.flatMap((object) => observeClaim(cluster, object).map((claim) => ({ ...claim, object })));
   }
 
-  /** Throws `SYNOD_ERR_RECOVERY` once somebody else has changed the record, so that no command acts on a stale one. */
+  /** Reads the PaxosCluster. Throws `SYNOD_ERR_RECOVERY` if somebody else has changed its recovery annotation. */
   async read(): Promise<PaxosCluster> {
     const cluster = await this.client.get<PaxosCluster>(this.at(KIND));
     if (cluster === null)
       throw badRequest(`There is no PaxosCluster ${this.name} in the namespace ${this.namespace}. Create it first.`);
     const recovery = recoveryOf(cluster);
     if (this.#record === undefined) this.#record = recovery;
-    // A second run of the command may have finished first, and removed the record.
+    // A missing recovery annotation is fine if a second run of the command has finished this same recovery.
     const isFinished = recovery === null && this.#record?.written && cluster.status?.clusterId === this.#record.cluster;
     if (isFinished || isDeepStrictEqual(this.#record, recovery)) return cluster;
     throw stopped(

@@ -130,7 +130,7 @@ export class Actor {
     }
   }
 
-  /** Any member can be asked; it forwards the change to the leader. */
+  /** Carries out an action through the members' API. Any member forwards a membership change to the leader. */
   async #actOnMember(
     action: Of<
       "bootstrap" | "addLearner" | "changeAddress" | "promote" | "removeMember" | "transferLeadership" | "resetMember"
@@ -182,7 +182,7 @@ export class Actor {
     const { cluster, nowMs } = this.#observed;
     const keys = { current: drawKey(), previous: lastKeys?.current ?? null };
     const secret = makeSecret(cluster, keys, { madeMs: nowMs, rotatedAt }, credentials.keyFiles);
-    // If another process was first, the next pass reads its object.
+    // If another controller has created the key Secret first, the next pass uses that one.
     await client.create(secret).catch(tolerate("alreadyExists"));
   }
 
@@ -222,7 +222,7 @@ export class Actor {
     await this.#options.client.create(record).catch(tolerate("alreadyExists"));
   }
 
-  /** The record must exist for as long as there is a volume, or a StatefulSet that could create one. */
+  /** Deletes the bootstrap record, unless a fresh read shows a volume claim, or a StatefulSet that could create one. */
   async #deleteBootstrap({ uid }: Of<"deleteBootstrap">): Promise<void> {
     const { client, assertHeld } = this.#options;
     const names = namesOf(this.#name);
@@ -239,7 +239,9 @@ export class Actor {
     await client.delete(this.#at("ConfigMap", names.bootstrapConfigMap), { uid });
   }
 
-  /** Reads the record again, because it alone decides which members form the cluster. */
+  /**
+   * Sends the bootstrap record to a member. Reads it afresh, because it alone decides which members form the cluster.
+   */
   async #bootstrap({ ordinal, memberId }: Of<"bootstrap">): Promise<void> {
     const { client, calls, urlOf, assertHeld } = this.#options;
     const name = namesOf(this.#name).bootstrapConfigMap;

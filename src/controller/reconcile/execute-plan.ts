@@ -81,7 +81,7 @@ async function runActions(
     } catch (error) {
       options.onAction?.(action.type, "failed");
       if (error instanceof KubeError && action.type === "shareConnect") {
-        // The namespace of a client often does not exist yet. That is no failure of the cluster.
+        // Only warn if the connect ConfigMap cannot be copied, because a client's namespace often does not exist yet.
         outcome.notices.push(cannotShare(observed.cluster, action.namespace, asSentence(error.serverMessage)));
       } else if (error instanceof KubeError && isOutcome(error, "invalid", "forbidden", "webhookFailed")) {
         outcome.rejection = rejection = { message: error.serverMessage, permanent: !mayClear(error) };

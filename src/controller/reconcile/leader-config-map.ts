@@ -12,7 +12,7 @@ import { readBootstrap } from "./bootstrap-config-map.ts";
 type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "cluster" | "memberId", string>>;
 
 /**
- * Conflicts only occur with a concurrent writer (a second pod's report, a user or a previous controller), so a few
+ * How often to try the compare-and-set of the leader ConfigMap. Only a concurrent writer causes a conflict, so a few
  * attempts are enough.
  */
 const ATTEMPTS = 5;

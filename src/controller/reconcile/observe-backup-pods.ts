@@ -40,7 +40,7 @@ export async function observeBackupPods(
   if (job === undefined || controllerOf(job)?.uid !== cluster.metadata.uid) return {};
   const pods = (await list(backupLabels(name))).filter((pod) => controllerOf(pod)?.uid === job.metadata?.uid);
   if ((job.status?.succeeded ?? 0) === 0) {
-    // Only the job's events say that a quota or an admission policy refuses its pod.
+    // If the job still has no pod, read its Events: only they show that a quota or an admission policy refuses one.
     const refused = pods.length === 0 && nowMs - Date.parse(String(job.metadata?.creationTimestamp)) >= UNSTARTED_MS;
     const subject = ["Job", namesOf(name).restoreJob, job.metadata?.uid] as const;
     return { backupFaults: { restore: await (refused ? failureOf(subject) : faultOf(pods, nowMs, failureOf)) } };

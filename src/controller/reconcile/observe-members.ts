@@ -76,7 +76,7 @@ function describeConfiguration(reported: Members, serving: readonly Answer[]): O
     address: member.address,
     role: member.role,
     leader: leader === null ? member.leader : member.id === leader.memberId,
-    // The leader judges membership changes by the same rule.
+    // Use the leader's view of who is live, because the leader checks membership changes against that same view.
     live: fromLeader ? member.health?.live === true : null,
     caughtUp: member.caughtUp,
     heardMs: member.heardMs,

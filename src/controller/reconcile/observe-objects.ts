@@ -41,7 +41,7 @@ export const UNBOUND_VOLUME = "unbound immediate PersistentVolumeClaims";
 /** The scheduler's annotation on a claim whose volume waited for its first pod. */
 const SELECTED_NODE = "volume.kubernetes.io/selected-node";
 
-/** Maximum length of a quoted line. */
+/** The most characters of a crashed member's error to quote in a condition. */
 const MAX_CHARS = 500;
 
 /** The Kubernetes objects of a cluster, and its keys. */
@@ -97,7 +97,10 @@ export async function observeObjects(
   };
 }
 
-/** An object without the cluster's label is somebody else's, so it is never deleted with the cluster. */
+/**
+ * Observes a Secret or ConfigMap that can outlive its PaxosCluster. Skips one without the cluster's label, so that
+ * somebody else's object is never deleted with the cluster.
+ */
 export function observeKept(
   { metadata }: PaxosCluster,
   kind: KeptObject["kind"],
@@ -192,7 +195,7 @@ function whyNotRunning(status: V1Pod["status"]): string | null {
   return state?.waiting?.reason ?? state?.terminated?.reason ?? unscheduled(status)?.reason ?? null;
 }
 
-/** A crashed member's last error says more than the kubelet, which only reports the back-off. */
+/** Why a pod is not running. Prefers a crashed member's last error, because the kubelet only reports its back-off. */
 function explain(status: V1Pod["status"]): string | null {
   const container = memberStatus(status);
   const crashed = container?.state?.terminated ?? container?.lastState?.terminated;

@@ -33,8 +33,8 @@ export async function observeReferences(
     const place = { kind, name, namespace: kind.endsWith("Class") ? undefined : namespace };
     return check(field, `${kind} ${name.slice(0, MAX_SHOWN_CHARS)}`, place, keys);
   });
-  // The controller may not read namespaces. A missing one has no ConfigMap for its clients. A ConfigMap without
-  // the audience is one that the controller could not fill.
+  // Check each client namespace through its copy of the connect ConfigMap, because the controller may not read
+  // namespaces. A copy without the entry `audience` is one that the controller could not fill.
   const connect = { kind: "ConfigMap", name: sharedConnectName(own, namespace) } as const;
   const shared = clientNamespacesOf(cluster)
     .filter((other) => other !== namespace)
@@ -55,7 +55,7 @@ function isNeeded(
   { status }: PaxosCluster,
   { statefulSet, claims }: Pick<Observed, "statefulSet" | "claims">,
 ): boolean {
-  // Volumes that somebody made by hand can name a class that does not exist.
+  // A StorageClass is needed only while a claim is unbound. Hand-made volumes can name one that does not exist.
   if (kind === "StorageClass") return claims.some(({ bound }) => !bound);
   return !field.startsWith("restoreFrom") || (statefulSet === null && status?.clusterId === undefined);
 }

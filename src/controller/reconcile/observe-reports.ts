@@ -68,9 +68,9 @@ export async function reportOn(client: Pick<KubeClient, "list">, namespace: stri
   const fieldSelector = `regarding.kind=${kind},regarding.name=${name}${uid ? `,regarding.uid=${uid}` : ""}`;
   const { items } = await client.list<Event>({ kind: "Event", namespace }, { fieldSelector });
   const events = items.toSorted((one, other) => timeOf(other) - timeOf(one));
-  // A claim without a storage class gets only a normal event.
+  // FailedBinding, which a claim without a storage class gets, is a failure although its type is Normal.
   const isFailure = ({ type, reason }: Event): boolean => type === "Warning" || reason === "FailedBinding";
-  // A provisioner announces each new attempt, which must not hide its failure.
+  // For a claim, prefer the newest failure: the provisioner's Event for each new attempt would hide it.
   const event = (kind === "PersistentVolumeClaim" ? events.find(isFailure) : undefined) ?? events[0];
   if (event?.note === undefined) return null;
   // Strip the prefix from notes such as "create Pod demo-0 in StatefulSet demo failed error: …".

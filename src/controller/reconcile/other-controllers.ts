@@ -63,7 +63,7 @@ export class OtherControllers {
   }
 }
 
-/** An impostor's Lease can be huge. */
+/** Keeps only the needed fields of a Lease, because anybody can create a huge one to fill the controller's memory. */
 function trimmed(lease: Lease): Lease {
   const { namespace, creationTimestamp } = lease.metadata ?? {};
   const annotations = { [MANAGES_ANNOTATION]: managedBy(lease) ?? "" };

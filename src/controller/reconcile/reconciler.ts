@@ -116,7 +116,8 @@ export class Reconciler {
     memory.claims = new Map([...memory.claims, ...claimContents(observed)]);
     memory.recentWrites = recordWrites(observed, outcome.done);
     memory.rejection = outcome.rejection && { ...outcome.rejection, generation: cluster.metadata.generation };
-    // Do not throw: the backoff from the previous generation's failures would delay this report by up to half a minute.
+    // If a changed spec was rejected, report that in a quick next pass. Throwing would delay the pass by the back-off
+    // from earlier failures, up to half a minute.
     if (isCorrection && outcome.rejection !== null) return NEW_REJECTION_MS;
     if (outcome.errors.length > 0) throw outcome.errors[0];
     return plan.againMs ?? Math.min(RESYNC.mostMs, Math.max(RESYNC.leastMs, this.#memories.size * RESYNC.perClusterMs));
@@ -141,7 +142,7 @@ export class Reconciler {
       detectedDomain: clusterDomain,
       earlierClaims: claims,
       recentWrites,
-      // A corrected spec must not look Stalled because of its predecessor, or Helm would fail the rollback.
+      // Forget the rejection of an earlier spec. A corrected spec that looked Stalled would fail Helm's rollback.
       rejection: rejection?.generation === cluster.metadata.generation ? rejection : null,
     };
     return { ...observation, observed };

@@ -24,7 +24,7 @@ export const VERSION_LABEL = "app.kubernetes.io/version";
 
 /** On a controller's Lease: the namespace whose clusters it manages, or ALL_NAMESPACES. */
 export const MANAGES_ANNOTATION = "synod.dev/manages";
-/** No namespace can have this name. */
+/** Stands for all namespaces in `MANAGES_ANNOTATION`. No namespace can have this name. */
 export const ALL_NAMESPACES = "*";
 
 /** On a pod: the fingerprint of the key that its kubelet was asked to mount, and when. Set by the controller. */
@@ -65,7 +65,7 @@ export function namesOf(cluster: string) {
     leaderConfigMap: `${cluster}-leader`,
     bootstrapConfigMap: `${cluster}-bootstrap`,
     keySecret: `${cluster}-key`,
-    /** Only the controller reads it. */
+    /** The Secret with the cluster's CA and its private key. Only the controller reads it. */
     caSecret: `${cluster}-ca`,
     /** The CA, URL and token audience for clients. */
     connectConfigMap: `${cluster}-connect`,
@@ -74,7 +74,7 @@ export function namesOf(cluster: string) {
     backupServiceAccount: `${cluster}-backup`,
     /** The Deployment that writes the archive. */
     archiver: `${cluster}-backup`,
-    /** The NetworkPolicy of those pods. Its name has a dot, so it cannot be the name of another cluster's policy. */
+    /** The backup pods' NetworkPolicy. The dot keeps its name from colliding with another cluster's policy. */
     backupNetworkPolicy: `${cluster}.backup`,
     /** The job that restores a backup before the cluster starts. */
     restoreJob: `${cluster}-restore`,
@@ -104,8 +104,8 @@ export function namespaceIn(key: string): string {
 }
 
 /**
- * Bounds the work for one cluster, because anybody in the namespace can name a pod or scale the StatefulSet. It is far
- * more than any cluster has.
+ * Pods with this ordinal or a higher one are ignored. That bounds the controller's work, because anybody in the
+ * namespace can name a pod or scale the StatefulSet.
  */
 export const MAX_PODS = 100;
 
@@ -168,7 +168,7 @@ export function clientHost({
 export function serverNames({ metadata: { name, namespace }, spec }: PaxosCluster): readonly string[] {
   const { client, leader, members } = namesOf(name);
   const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}`];
-  // TLS clients require at least two labels after a wildcard.
+  // List each pod's short name, because TLS clients reject a wildcard with only one label after it (`*.NAME-members`).
   const pods = Array.from({ length: MAX_MEMBERS }, (_, ordinal) => `${podName(name, ordinal)}.${members}`);
   return [
     client,

@@ -76,7 +76,7 @@ export function privilegesOf(spec: PaxosClusterSpec): readonly string[] {
     ...beyond(SECURITY, "podSecurityContext", spec.podSecurityContext ?? {}),
     ...beyond(SECURITY, "securityContext", spec.securityContext ?? {}),
     ...([spec.podAnnotations, spec.commonAnnotations].some(liftsAppArmor) ? ["securityContext.appArmorProfile"] : []),
-    // These classes exist everywhere, and their pods evict those of all other namespaces.
+    // The system-* priority classes count as a privilege, because their pods can evict those of any namespace.
     ...(spec.priorityClassName?.startsWith("system-") === true ? ["priorityClassName.system"] : []),
   ];
   return [...new Set(all)];

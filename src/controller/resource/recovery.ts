@@ -23,18 +23,18 @@ export interface Recovery {
   readonly first: number;
   /** The archive to restore. If absent, the state comes from the volume `first`. */
   readonly archive?: RestoreSpec;
-  /** The cluster that ends. The new one may prune its timeline. */
+  /** The id of the cluster being replaced. The new cluster's archiver may prune that cluster's backups. */
   readonly replaces?: string;
   /** The archive as it was when the preview compared it with the volume `first`. */
   readonly compared?: SeenArchive;
-  /** What `spec.restoreFrom` asked for at the time. A restore settles that request. */
+  /** What `spec.restoreFrom` named when the restore was planned. Afterwards, the status reports it as restored. */
   readonly restoreFrom?: string;
   /** The archive's access rules, if the PaxosCluster needs them. */
   readonly rules?: readonly AccessRuleSpec[];
   readonly nodesOff: readonly string[];
   /** The uids of the claims that new ones replace. */
   readonly lostClaims: readonly string[];
-  /** Names the directories and claims that keep the old data. Later names sort later. */
+  /** The name under which old data directories and claims are set aside: "replaced-" and a timestamp. */
   readonly kept: string;
   /** Whether all volumes are ready for the new cluster. Until then, no member may run. */
   readonly written: boolean;
@@ -59,7 +59,7 @@ const checkRecovery = object<Recovery>(
   ["uid", "command", "cluster", "first", "nodesOff", "lostClaims", "kept", "written"],
 );
 
-/** Null unless the PaxosCluster has a valid record of its own. */
+/** Parses the recovery annotation. Null if it is missing, invalid, or copied from another PaxosCluster. */
 export function recoveryOf({ metadata }: PaxosCluster): Recovery | null {
   const json = metadata.annotations?.[RECOVERY_ANNOTATION];
   try {

@@ -73,7 +73,7 @@ function to(kind: Reference["kind"], field: string, selector: Selector | undefin
   return [{ field, kind, name, keys }];
 }
 
-/** The CRD does not check the fields of a volume, so they can have any type and length. */
+/** The first `MAX_ITEMS` of a list inside a volume. Accepts any value, because the CRD does not validate volumes. */
 function listed<T>(items: readonly T[] | undefined): readonly T[] {
   return Array.isArray(items) ? items.filter((item) => item !== null).slice(0, MAX_ITEMS) : [];
 }

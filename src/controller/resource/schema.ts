@@ -34,7 +34,7 @@ export interface Schema<T = unknown> extends Options<unknown> {
   readonly items?: Schema;
   readonly required?: true;
   readonly kubernetes?: string;
-  /** Only the compiler uses this field. */
+  /** Carries the type `T` for `Infer`. Never set at run time. */
   readonly value?: T;
 }
 

@@ -208,7 +208,10 @@ const etcd = object(
   },
 );
 
-/** Kubernetes must keep unknown fields and null values here. A rule that lost one would grant more than it says. */
+/**
+ * The schema of an access rule. It keeps unknown fields and nulls, because a rule would cover all keys if Kubernetes
+ * silently dropped a misspelled `prefix`.
+ */
 export const accessRule = object(
   "",
   {

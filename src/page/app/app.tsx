@@ -23,7 +23,7 @@ import type { Place } from "./share.ts";
 
 interface Props {
   library: Library;
-  /** Where this visit begins. */
+  /** The screen and position to open, from the URL. */
   place: Place;
   hasCluster: boolean;
   consoleLink: string | null;
@@ -36,7 +36,7 @@ interface Props {
   loadWithout(rule: string): Promise<Runner>;
 }
 
-/** One visit to one URL. */
+/** The root component. It shows the screen for `place`, and saves the reader's position in the URL. */
 export function App(props: Props) {
   const { place, member, consoleLink, html } = props;
   const current = useRef(place);
@@ -46,7 +46,7 @@ export function App(props: Props) {
     if (isFinished) markDone(place.path);
   };
   useLayoutEffect(() => {
-    // A screen reader announces the new screen by its heading.
+    // Focus the heading, so that a screen reader announces the new screen.
     const heading = document.querySelector("h1");
     document.title = `synod: ${place.path === "" ? "watch Paxos at work" : heading?.textContent}`;
     heading?.focus({ preventScroll: true });

@@ -15,7 +15,7 @@ export interface Entry {
 }
 
 export function entriesOf(library: Library, kind: keyof Library): Entry[] {
-  // The last lesson is code, so its script is only a title.
+  // Add the last lesson by its title alone. It steps through source code, and has no script.
   const scripts = kind === "lessons" ? { ...library.lessons, [ONE_SCREEN]: `# ${LESSON.title}` } : library[kind];
   return Object.entries(scripts).map(([name, text], index) => {
     const title = kind === "scenarios" ? name.replaceAll("-", " ") : (/^# (.*)/.exec(text)?.[1] ?? name);

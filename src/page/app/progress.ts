@@ -1,6 +1,6 @@
 const PREFIX = "synod-done:";
 
-/** Storage may be absent, forbidden or full. Progress then lasts until the page closes. */
+/** The finished lessons and missions. If the browser's storage is unavailable, they last until the page closes. */
 const done = new Set<string>();
 
 export function isDone(path: string): boolean {
@@ -16,6 +16,6 @@ export function markDone(path: string): void {
   try {
     localStorage.setItem(PREFIX + path, "");
   } catch {
-    // The set above has it.
+    // Storage is unavailable, so progress is kept only in memory.
   }
 }

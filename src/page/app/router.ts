@@ -1,7 +1,7 @@
 // The fragment of the URL holds the place, because only that works from a file and from any static host.
 import { fromHash, type Place, toHash } from "./share.ts";
 
-/** Packing and unpacking a script take time. Only the latest change may finish. */
+/** Counts URL changes. Encoding and decoding a URL are asynchronous, so a result for an earlier change is dropped. */
 let changes = 0;
 /** The fragment of the screen that is shown. */
 let shown = "";
@@ -28,6 +28,6 @@ export async function remember(place: Place): Promise<void> {
     history.replaceState(null, "", hash);
     shown = location.hash;
   } catch {
-    // Safari refuses frequent changes. The next step tries again.
+    // Safari rate-limits `replaceState`. The reader's next step updates the URL again.
   }
 }

@@ -8,13 +8,15 @@ export interface Place {
   readonly isRuleOn: boolean;
   /** The answers given in a lesson. Without them, the link would stop at the first question. */
   readonly answers: readonly (readonly [part: number, choice: number])[];
-  /** The frame; null for the one with which the screen begins. */
+  /** The index of the frame to show; null for the screen's default. */
   readonly at: number | null;
 }
 
 /** Some programs truncate longer links. */
 export const MAX_LINK_LENGTH = 8_000;
-/** A saved file can hold a longer script than a link can. In characters, after compression. */
+/**
+ * The longest compressed script to accept, in characters. It exceeds a link's limit, because a saved file holds more.
+ */
 const MAX_PACKED_LENGTH = 100_000;
 
 /** Encodes a place as a URL fragment. */
@@ -35,7 +37,7 @@ export async function fromHash(hash: string): Promise<Place> {
   const script = packed === null ? null : await inflate(packed).catch(() => null);
   return {
     path,
-    // A comment can replace the explanation of a step, so a link must not supply any.
+    // Strip the script's comments. The page shows them as explanations, so a crafted link could fake those.
     script: script?.replaceAll(/^#.*/gm, "") ?? null,
     answers: parts.getAll("a").flatMap((answer) => {
       const [, part, choice] = /^(\d+)\.(-1|\d)$/.exec(answer) ?? [];

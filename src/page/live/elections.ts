@@ -40,7 +40,7 @@ export function electionRows(events: readonly LiveEvent[], names: readonly strin
   });
 }
 
-/** Whether the winner did without this promise. A member that was down gives one when it returns. */
+/** Whether this is a promise that the election's winner did not need, such as one from a member that was down. */
 function isLate(event: LiveEvent, events: readonly LiveEvent[]): boolean {
   if (event.type !== "promiseGiven") return false;
   const election = events.filter((other) => compare(event, { ...other, type: event.type }) === 0);

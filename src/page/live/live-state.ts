@@ -28,7 +28,7 @@ export interface LiveState {
   readonly isPlayground: boolean;
 }
 
-/** With this, the page can read a confirmed write back. */
+/** The revision and value of an acknowledged write, with which the page later checks that it was not lost. */
 export interface Receipt {
   readonly revision: number;
   readonly value: string;

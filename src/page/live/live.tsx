@@ -12,7 +12,7 @@ import { post, useWrites } from "./use-writes.ts";
 export async function hasLiveCluster(): Promise<boolean> {
   // Live clusters are only served on loopback. Anywhere else, the page sends no request at all.
   if (!LOOPBACK.test(location.hostname)) return false;
-  // Some web servers answer every path with the page itself.
+  // Require JSON and not just a success, because some static web servers answer every path with the page's HTML.
   const answer: unknown = await fetch("/nodes")
     .then(
       (response) => response.json(),
@@ -65,7 +65,7 @@ function useCluster(): LiveState & { story: Story; isConnected: boolean } {
   const [isConnected, setConnected] = useState(true);
   const isVisible = useVisible();
   useLayoutEffect(() => {
-    // Browsers allow six connections per origin. A hidden tab must not hold one of them.
+    // Open the event stream only in a visible tab, because browsers allow just six connections per origin.
     if (!isVisible) return;
     const source = new EventSource("/live");
     source.addEventListener("open", () => setConnected(true));
@@ -80,7 +80,9 @@ function useCluster(): LiveState & { story: Story; isConnected: boolean } {
   return { ...known, nodes: isConnected ? known.nodes : known.nodes.map(unknown), isConnected };
 }
 
-/** Real messages are too fast to see. Envelopes fly out and answers fly back, but only while writes succeed. */
+/**
+ * Animates made-up messages between the leader and its followers while writes succeed. Real ones are too fast to see.
+ */
 function useFlights(isOn: boolean, nodes: readonly LiveNode[], writes: number): Flight[] {
   const latest = useRef(writes);
   latest.current = writes;

@@ -7,7 +7,7 @@ import { withEvents } from "./elections.ts";
 import type { LiveEvent, LiveNode } from "./live-state.ts";
 import { needsProof, NO_STORY, observe, type Story } from "./story.ts";
 
-/** One picture skips at most this many steps in which nothing flies. */
+/** The most simulation steps without a message in flight that `advance` skips before it draws. */
 const MAX_IDLE_STEPS = 100;
 
 /** Turns the simulated cluster into pictures, in the same terms as a real cluster. */

@@ -7,7 +7,7 @@ export interface Proof {
   readonly isSimulated?: boolean;
   /** How many confirmed writes the page looked for. */
   readonly checked: number;
-  /** Null if the check itself failed. */
+  /** Whether all checked writes survived the change of leader. Null if they could not be read back. */
   readonly isComplete: boolean | null;
 }
 
@@ -24,12 +24,12 @@ export function isRunning({ state }: Pick<LiveNode, "state">): boolean {
   return state === "running";
 }
 
-/** Whether its process runs but does not answer, as while it starts. */
+/** Whether a node's process runs but does not answer, for example while it starts. */
 export function isSilent({ role }: LiveNode): boolean {
   return role === "no answer";
 }
 
-/** A deposed leader may not know it yet, so the highest round counts. */
+/** The running leader with the highest round. A deposed leader may still claim to lead. */
 export function leaderOf(nodes: readonly LiveNode[]): LiveNode | undefined {
   return nodes.filter((node) => isRunning(node) && node.role === "leader").sort((a, b) => b.round - a.round)[0];
 }
@@ -39,13 +39,13 @@ export function lacksMajority(nodes: readonly LiveNode[]): boolean {
   return voters.length > 0 && voters.filter(isRunning).length * 2 <= voters.length;
 }
 
-/** Continues the story. Returns the same object if nothing has happened to the leader. */
+/** Updates the record of the latest leader change. Returns the same object if the leader is unchanged. */
 export function observe(story: Story, nodes: readonly LiveNode[]): Story {
   const leader = leaderOf(nodes)?.name ?? null;
   if (leader === story.leader) return story;
   if (story.leader === null) return { ...story, leader };
   const state = nodes.find(({ name }) => name === story.leader)?.state ?? "stopped";
-  // A leader that is slow to report its status has not fallen.
+  // Keep the old leader if it still runs and nobody else leads: it may just be slow to report its status.
   if (leader === null && isRunning({ state })) return story;
   return { leader, fallen: { name: story.leader, state }, proof: null };
 }

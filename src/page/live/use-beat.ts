@@ -2,7 +2,7 @@ import { useLayoutEffect } from "preact/hooks";
 import { FLIGHT_MS } from "../pictures/scene.ts";
 import { useVisible } from "./use-visible.ts";
 
-/** Calls `beat` whenever the messages on the ring have landed. A hidden tab has no beat. */
+/** Calls `beat` once per message animation (`FLIGHT_MS`), while `isOn` is set and the tab is visible. */
 export function useBeat(isOn: boolean, beat: () => void): void {
   const isVisible = useVisible();
   useLayoutEffect(() => {

@@ -18,7 +18,7 @@ interface Writes {
   readonly count: number;
   /** Why the latest write failed; empty if it succeeded. */
   readonly failure: string;
-  /** The proof for this story, once there is one. */
+  /** How long writes paused in the latest leader change, and whether any were lost. Null until that is measured. */
   readonly proof: Proof | null;
 }
 
@@ -33,7 +33,7 @@ export function useWrites(isOn: boolean, story: Story): Writes {
   useLayoutEffect(() => {
     if (!isOn || !isVisible) return;
     const write = writer(() => latest.current, setProven);
-    // One at a time. Without a quorum, writes would use up the browser's connections and block the buttons.
+    // Send one write at a time. Without a quorum, writes would use up the browser's connections and block the buttons.
     let isBusy = false;
     const timer = setInterval(async () => {
       if (isBusy) return;
@@ -54,19 +54,19 @@ export function useWrites(isOn: boolean, story: Story): Writes {
 
 function writer(storyNow: () => Story, onProof: (proven: { story: Story; proof: Proof }) => void): () => Promise<void> {
   let receipts: Receipt[] = [];
-  /** When the latest writes were confirmed, since the last proof. */
+  /** When recent writes were acknowledged, for measuring the longest pause during a leader change. */
   let times: number[] = [];
   let handled: Story["fallen"] = null;
   return async () => {
     const story = storyNow();
     receipts = [...receipts, await post<Receipt>("/live/writes")].slice(-MAX_RECEIPTS);
     times = [...times, performance.now()].slice(-MAX_RECEIPTS);
-    // These writes prove nothing about a leader that fell before the first of them.
+    // Do not measure a leader failure that happened before the page's first write.
     if (receipts.length === 1) handled = storyNow().fallen;
     if (times.length === 1 || story.fallen === handled || !needsProof(story)) return;
     handled = story.fallen;
     const gapMs = Math.max(...times.map((time, index) => time - (times[index - 1] ?? time)));
-    // If the next leader has fallen already, its gap may be among these.
+    // Reset the write times, unless the leader has changed again: they are then needed to measure that pause too.
     if (storyNow() === story) times = times.slice(-1);
     const checked = receipts.length;
     void post<{ isComplete: boolean }>("/live/checks", receipts)

@@ -83,7 +83,7 @@ const KEYWORD = /\b(export|class|function|const|let|if|for|of|return|readonly|^t
 /** The whole file. It scrolls so that the marked line is in the middle. */
 function Listing({ lines, marked }: { lines: readonly string[]; marked: number }) {
   const root = useRef<HTMLDivElement>(null);
-  // This follows each render, because the words above can change its height.
+  // Center the marked line after every render, because the lesson's text above can change the listing's height.
   useLayoutEffect(() => {
     const line = root.current?.querySelector<HTMLElement>("[aria-current]");
     root.current?.scrollTo(0, line ? line.offsetTop + (line.offsetHeight - root.current.clientHeight) / 2 : 0);

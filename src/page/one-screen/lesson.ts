@@ -7,7 +7,7 @@ export const ONE_SCREEN = "16-paxos-on-one-screen";
 /** Frame 0 shows the start, and frame 1 the first of these steps. */
 export const STEPS: readonly StoryStep[] = [...story()];
 
-/** The index of the line that a step marks. It lies in the method that takes the step's input. */
+/** The index of the line of paxos.ts to highlight for a step, within the method that handles the step's input. */
 export function lineOf(lines: readonly string[], { input: { type }, code }: StoryStep): number {
   const method = lines.findIndex((line) =>
     line.toLowerCase().startsWith(type === "round" ? "  prepare(" : `  on${type}(`),

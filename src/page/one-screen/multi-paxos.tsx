@@ -1,7 +1,7 @@
 import markdown from "../../../docs/explanation/multi-paxos.md?raw";
 import { docsUrl } from "../app/page-data.ts";
 
-/** Shows a page of the docs, which may be out of reach from here. It knows only headings, paragraphs and code spans. */
+/** Renders the docs' article on Multi-Paxos inside the page. Supports only headings, paragraphs and code spans. */
 export function MultiPaxos() {
   const blocks = markdown.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1").split("\n\n");
   return (

@@ -4,7 +4,7 @@ import type { Arrow, LaneRow, Seat } from "./scene.ts";
 
 export const ROW = 38;
 
-/** The lanes below their members. Text has a column of its own, so no line can cross it. */
+/** A sequence diagram with one vertical lane per member. Text has its own column, so that no arrow crosses it. */
 export function Lanes({ seats, rows }: { seats: readonly Seat[]; rows: readonly LaneRow[] }) {
   return (
     <div class="lane-view" style={{ "--row": `${ROW}px` }}>

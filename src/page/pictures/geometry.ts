@@ -31,8 +31,8 @@ export function through(...points: readonly Point[]): string {
 }
 
 /**
- * The members after which the plate cracks, so that its pieces are the sides of a partition. It is empty if pieces
- * cannot show these cuts: for example, if a cut goes one way, or if the members of a side are not neighbors.
+ * A partition is drawn as cracks in the plate, the disc between the members. Returns the members after which a crack
+ * runs. Empty if cracks cannot show these cuts: for example, a one-way cut, or a side whose members are not neighbors.
  */
 export function cracksOf(cuts: readonly Cut[], members: number): number[] {
   const all = Array.from({ length: members }, (_, index) => index + 1);

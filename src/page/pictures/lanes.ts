@@ -2,7 +2,7 @@ import type { Frame, Recording } from "../runner/recording.ts";
 
 /** How many recent steps to show. More would push the log off a laptop screen. */
 export const MAX_ROWS = 9;
-/** The same limit for phones. */
+/** How many recent steps the sequence diagram shows on a phone. */
 export const FEW_ROWS = 4;
 
 /** One row of the drawing: a visible step. */
@@ -30,16 +30,16 @@ export function rowsOf(frames: readonly Frame[], shown: readonly number[]): Row[
   });
 }
 
-/** A message is sent in reaction to a step, so its arrow starts in that step's row. */
+/** The row in which the arrow starts for a message that was sent in frame `sentIn`. */
 function rowSending(frames: readonly Frame[], shown: readonly number[], sentIn: number): number {
   const row = shown.findLastIndex((index) => index <= sentIn);
-  // A folded command is shown by its last frame, which comes after the frames that sent its messages.
+  // A command collapsed into one step is shown by its last frame, so its messages start in the next row.
   const [sender, next] = [frames[sentIn], frames[shown[row + 1] ?? -1]];
   const isFolded = sender?.isQuiet === true && next?.message === null && next.command === sender.command;
   return isFolded ? row + 1 : row;
 }
 
-/** The playback needs only this part of a recording. */
+/** The part of a recording that is needed to step through it. */
 export interface Timeline {
   readonly frames: readonly Pick<Frame, "command" | "isQuiet">[];
 }

@@ -1,4 +1,4 @@
-// The things on the plate: messages, and the faults of the network.
+// Draws messages and network faults on the plate, the disc between the members.
 import { CENTER, cracksOf, PLATE_RADIUS, type Point, seatAt, through, toward, translate } from "./geometry.ts";
 import { type Cut, type Flight, FLIGHT_MS, type Letter } from "./scene.ts";
 
@@ -47,7 +47,7 @@ interface DeliveryProps {
   members: number;
 }
 
-/** The message of this step lies open in the middle. One line leads to it, and one leads on to its receiver. */
+/** Draws the current step's message as a label in the ring's center, with lines from its sender and to its receiver. */
 export function Delivery({ letter: { from, to, color }, label, isLost, members }: DeliveryProps) {
   const half = label.length * 3.9 + 10;
   const [start, end] = [seatAt(from, members, REACH + 8), seatAt(to, members, REACH - 8)];
@@ -93,7 +93,7 @@ export function Trail({ letter: { from, to, color }, isLost, members }: Omit<Del
   );
 }
 
-/** A partition breaks the plate. Any other cut is a line that stops at a bar, short of its receiver. */
+/** Draws a partition as cracks between the members, and any other cut link as a line that ends at a bar. */
 export function Cuts({ cuts, members }: { cuts: readonly Cut[]; members: number }) {
   const cracks = cracksOf(cuts, members);
   if (cracks.length > 0)

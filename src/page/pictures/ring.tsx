@@ -8,11 +8,11 @@ interface Props {
   seats: readonly Seat[];
   /** The member that the others look at. With 0, they look at the middle. */
   watched: number;
-  /** Whether the notes are single words. The ring can then be larger. */
+  /** Whether the notes beside the members are single words, which leaves room for a larger ring. */
   isBrief?: boolean;
   /** Turns each owl into a button. */
   targets?: readonly Target[] | undefined;
-  /** The things on the plate. */
+  /** What to draw between the members, such as messages. */
   children?: ComponentChildren;
 }
 
@@ -76,7 +76,7 @@ const PLATE = (
 function Notes({ notes, place }: { notes: readonly Note[]; place: Point }) {
   const side = place.x < 0 ? -1 : 1;
   const height = (notes.length - 1) * LINE;
-  // At the top and the bottom, notes grow away from the plate.
+  // Center the notes vertically. For a member at the top or bottom, extend them away from the ring instead.
   const top = place.x !== 0 ? -height / 2 : place.y < 0 ? 6 - height : -10;
   return notes.map(({ text, look }, line) => {
     const isValue = look.startsWith("value");

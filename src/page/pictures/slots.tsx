@@ -4,7 +4,7 @@ import type { Labels } from "../words/labels.ts";
 import { chosenTexts } from "../words/value-text.ts";
 import { ballotColor } from "./colors.ts";
 
-/** More columns do not fit on a phone. */
+/** How many log slots the table shows. More do not fit on a phone. */
 const COLUMNS = 4;
 
 /** Each member's newest slots, below a row with the chosen values. */

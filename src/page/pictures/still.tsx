@@ -74,9 +74,9 @@ function Sentence({ text, x, y }: { text: string; x: number; y: number }) {
   );
 }
 
-/** SVG does not break lines by itself. */
+/** Wraps text into lines, which SVG does not do by itself. */
 function linesOf(text: string): string[] {
-  // Lines of about the same length look better than a last one with a single word.
+  // Balance the line lengths, so that the last line is not a single word.
   const count = Math.ceil(text.length / LINE_LENGTH);
   const limit = Math.min(LINE_LENGTH, text.length / count + 8);
   const lines = [""];

@@ -14,7 +14,7 @@ export interface LetterTarget extends Letter, Target {
   readonly isHeld: boolean;
 }
 
-/** On a phone, a circle of this radius is as wide as a fingertip. Seven of them fill the plate. */
+/** The radius of a tap target. On a phone, the target is then as wide as a fingertip. */
 const RADIUS = 34;
 const SPOTS = Array.from({ length: 6 }, (_, index) => seatAt(index + 1.5, 6, 2 * RADIUS));
 
@@ -43,7 +43,7 @@ export function Tappable(props: { target: Target; radius?: number; children: Com
   );
 }
 
-/** Each letter takes the free spot that is nearest to its way. If the plate is full, its middle leads to the rest. */
+/** Draws the messages in flight as buttons, each near its path. If not all fit, a button in the center pages on. */
 export function Letters({ letters, members }: { letters: readonly LetterTarget[]; members: number }) {
   const [turns, setTurns] = useState(0);
   const first = (turns % Math.ceil(letters.length / SPOTS.length)) * SPOTS.length;

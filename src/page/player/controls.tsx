@@ -8,7 +8,7 @@ interface Props {
   recording: Timeline;
   /** Replaces the Step button. */
   end?: ComponentChildren;
-  /** Replaces all three buttons. */
+  /** Shown in place of all playback buttons. */
   buttons?: ComponentChildren;
 }
 

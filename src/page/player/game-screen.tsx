@@ -15,7 +15,7 @@ import { chosenTexts, isPerson } from "../words/value-text.ts";
 
 const HOW_TO_MOVE = "Tap an owl or a letter in the ring to make a move.";
 
-/** A mission adds these to free play. */
+/** What the game screen needs for a mission, beyond what it needs for free play. */
 interface Attempt {
   readonly isRuleOn: boolean;
   /** The script that prepares the scene. */
@@ -108,7 +108,7 @@ function outcomeText({ frames, failure, violation, harm }: Recording, isRuleOff:
   return `You have found a bug in synod: ${violation}. Please send us the script.`;
 }
 
-/** The two values are not always two names. A new leader's own entry may take the slot of the first name. */
+/** Explains a violation: a stale read, or two values chosen in one slot. One may be a new leader's empty entry. */
 function causeOf(chosen: Frame["chosen"]): string {
   const slots = chosen.map(chosenTexts);
   const values = slots.find((texts) => texts.length > 1);

@@ -53,7 +53,7 @@ function QuestionView({ question: { text, choices, answeredIn }, answer, at, onA
   const isOpen = answer === undefined;
   const isShown = at >= answeredIn;
   const look = at > answeredIn ? "question past" : "question";
-  // Only the reader's guess stays, and later the right answer joins it.
+  // Once the reader has answered, show only their choice, plus the right one when the lesson reveals it.
   const shown = [...choices.entries()].filter(
     ([index, { isRight }]) => isOpen || index === answer || (isShown && isRight),
   );

@@ -15,7 +15,7 @@ interface Props {
   runner: Runner;
   loadWithout(rule: string): Promise<Runner>;
   onMove?: OnMove;
-  /** Leads on after a win. */
+  /** The link to the next screen, shown once the mission is won. */
   end?: ComponentChildren;
 }
 

@@ -10,7 +10,7 @@ import { useKeys } from "./use-keys.ts";
 
 type Piece = Target & { readonly moves: readonly Move[] };
 
-/** The owls and letters that the player can pick. */
+/** The members (drawn as owls) and messages (drawn as letters) that the player can select. */
 export interface Pieces {
   readonly owls: readonly Piece[];
   readonly letters: readonly (Piece & LetterTarget)[];
@@ -18,7 +18,7 @@ export interface Pieces {
   putDown(): void;
 }
 
-/** Without a frame, there is nothing to pick. */
+/** Tracks which member or message the player has selected, and lists the moves for each. */
 export function usePieces(frame: Frame | undefined, person: string, isFreePlay: boolean): Pieces {
   const [picked, setPicked] = useState<string | null>(null);
   const piece = (label: string, moves: Move[]): Piece => {
@@ -50,7 +50,7 @@ interface Props {
   act(command: string): void;
 }
 
-/** The moves of the owl or the letter that the player has picked. */
+/** Shows the moves for the member or message that the player has selected. */
 export function Moves({ pieces: { owls, picked, putDown }, otherwise, children, act }: Props) {
   const root = useRef<HTMLDivElement>(null);
   const close = (): void => {

@@ -59,7 +59,7 @@ interface Props extends Visit, Timeline {
 export function LessonScreen(props: Props) {
   const { lesson, frames, why, stage, start, kicker, onMove, end, children } = props;
   const { title } = lesson;
-  // The paper's term gets a step of its own, because a phone has no room for it below an answer.
+  // Add a last step that gives the term from "Paxos Made Simple". On a phone, it would not fit below an answer.
   const recording = { frames: [...frames, { command: Infinity, isQuiet: false }] };
   const [answers, setAnswers] = useState<ReadonlyMap<number, number>>(new Map(props.answers));
   const time = useTime({ recording, lesson, answers, start, version: title });
@@ -123,7 +123,7 @@ export function useFocusRecovery(main: RefObject<HTMLElement | null>): void {
     if (!(focused instanceof HTMLButtonElement) || (focused.isConnected && !focused.disabled)) return;
     const screen = main.current?.parentElement;
     const target = FOCUS_TARGETS.map((selector) => screen?.querySelector<HTMLElement>(selector)).find(Boolean);
-    // The picture must not scroll away during a game.
+    // Focus a move's button without scrolling, so that the picture of the cluster stays in view.
     target?.focus({ preventScroll: target.closest(".moves") !== null });
   });
 }
@@ -135,7 +135,7 @@ function useNewTextInView(main: RefObject<HTMLElement | null>): void {
     const text = main.current?.querySelector(".words:has(.lesson)")?.textContent ?? null;
     if (text === known.current) return;
     scrollTo(0, 0);
-    // A lesson opens with the header in view. Later, the header makes room for a long text.
+    // Scroll new text into view, except when the lesson opens: the page's header should be visible then.
     if (known.current !== null) main.current?.querySelector(".words")?.scrollIntoView({ block: "nearest" });
     known.current = text;
   });

@@ -21,7 +21,9 @@ interface Props {
   /** The latest visible step. */
   happened: Frame | undefined;
   labels: Labels;
-  /** In a game, its letters fill the plate, so no letter lies open there. */
+  /**
+   * In a game, the members and messages that the player can select. They replace the drawing of the current message.
+   */
   pieces?: Pieces;
 }
 

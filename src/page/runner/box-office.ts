@@ -2,19 +2,19 @@ import type { ScenarioCluster } from "../../simulation/scenario/cluster.ts";
 import type { Note, ProposalView } from "../../simulation/scenario/notes.ts";
 import { isPerson } from "../words/value-text.ts";
 
-/** Somebody who has asked a member for the last seat. */
+/** A customer in the page's running example, in which several people try to book the last seat. */
 export interface Person {
   readonly name: string;
   readonly member: number;
   readonly status: "waits" | "has the seat" | "sold out" | "no answer" | "turned away";
 }
 
-/** Reads a run as the sale of one seat. Each member gives it to the first name that it applies. */
+/** Interprets a run as the sale of one last seat. Each member sells it to the first customer whose write it applies. */
 export class BoxOffice {
   people: readonly Person[] = [];
   /** The first thing that went wrong for the customers. It stays null while all rules hold. */
   harm: string | null = null;
-  /** The owner of the seat, once a read has wrongly called it free. */
+  /** The customer who has booked the seat, if a stale read has since reported it as free. */
   overlooked: string | null = null;
   #owner: string | null = null;
   /** The reads that began after somebody was told that they have the seat. */

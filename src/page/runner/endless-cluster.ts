@@ -5,11 +5,15 @@ import { type Envelope, Network } from "../../simulation/scenario/network.ts";
 import { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
 
 const SIZE = 5;
-/** A message takes one step. The members' clocks tick in turn, so each ticks every 10 ms, as in production. */
+/**
+ * Simulated time per step, and a message's latency. One of the five members ticks per step, so each does every 10 ms.
+ */
 const STEP_MS = 2;
 const SNAPSHOT_EVERY = 64;
 
-/** The client writes 1, 2, 3, and so on. Returns how far a state has them without a hole. `1-7` stands for seven. */
+/**
+ * How many of the client's writes 1, 2, 3, … a state holds without a gap. The command `1-7` stands for writes 1 to 7.
+ */
 export function writesIn(commands: readonly string[]): number {
   return commands.reduce((held, text) => {
     const [first = 0, last = first] = text.split("-").map(Number);
@@ -33,7 +37,7 @@ export class EndlessCluster {
   /** The time between the last two confirmations. */
   gapMs = 0;
   #confirmedMs = 0;
-  /** The member that has the client's open write. */
+  /** The member that is handling the client's pending write. */
   #asked: SimulatedMember | null = null;
   #proposalId = 0;
   readonly #random: SeededRandom;
@@ -60,7 +64,7 @@ export class EndlessCluster {
     this.#write();
   }
 
-  /** The connections of a killed process close, and the others notice that. */
+  /** Crashes a member, and tells the others that their links to it have closed. */
   kill(number: number): void {
     const member = this.#member(number);
     member.crash();
@@ -108,7 +112,7 @@ export class EndlessCluster {
     const { number, disk } = member;
     member.step(input);
     const effects = member.takeEffects();
-    // The disk syncs at once, so no message has to wait for it.
+    // Sync the records at once, so that the messages that depend on them can be sent right away.
     disk.append(effects.records, effects.firstRecord);
     disk.sync();
     for (const { to, message } of effects.messages) this.network.send(number, memberNumber(to), message);

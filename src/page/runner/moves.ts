@@ -1,4 +1,4 @@
-// The moves that a player can make with an owl, with a letter, and with the whole network.
+// The moves that a player can make with a member, with a message, and with the whole network.
 import { isHeartbeat } from "../../simulation/scenario/network.ts";
 import type { MemberView } from "./member-view.ts";
 import type { Frame, UnderWay } from "./recording.ts";
@@ -6,7 +6,7 @@ import type { Frame, UnderWay } from "./recording.ts";
 /** The text of a button, and the script that it adds. */
 export type Move = readonly [label: string, command: string];
 
-/** Long enough for a campaign to time out. */
+/** How much time the move "Wait" lets pass: enough for a campaign to time out. */
 const PATIENCE_MS = 400;
 
 function only(isPossible: boolean, move: Move): Move[] {
@@ -22,10 +22,10 @@ export function networkMoves({ underWay, cuts }: Frame): Move[] {
   ];
 }
 
-/** `person` is the next one to ask for the seat. */
+/** The player's basic moves for a member. `person` is the customer whose name the move "Book" proposes. */
 export function memberMoves({ number, role, hasSlowDisk }: MemberView, person: string): Move[] {
   if (role === "absent") return [];
-  // A disk that stayed slow would stall the next election, and the player could not see why.
+  // A restart also makes a slow disk fast again. Otherwise it would stall the next election for no visible reason.
   if (role === "down") return [["Restart", `${hasSlowDisk ? `disk ${number} automatic\n` : ""}restart ${number}`]];
   return [
     ...only(role !== "leader", ["Try to lead", `campaign ${number}`]),
@@ -35,7 +35,7 @@ export function memberMoves({ number, role, hasSlowDisk }: MemberView, person: s
   ];
 }
 
-/** No mission needs these, so only free play offers them. */
+/** More moves for a member, such as a slow disk or a cut link. Only free play offers them: no mission needs them. */
 export function expertMoves({ number, role, unsynced, hasSlowDisk }: MemberView, { members }: Frame): Move[] {
   if (role === "absent" || role === "down") return [];
   const others = members.map((other) => other.number).filter((other) => other !== number);
@@ -63,7 +63,7 @@ function kindOf({ envelope: { from, to, payload } }: UnderWay): string {
   return `${payload.type} ${from}>${to}`;
 }
 
-/** Letters of one kind between two members arrive in order, so only the oldest can move. Heartbeats come last. */
+/** The messages that the player can select: the oldest of each type between two members, with heartbeats last. */
 export function movableLetters({ underWay }: Frame): UnderWay[] {
   const oldest = new Map(underWay.toReversed().map((letter) => [kindOf(letter), letter]));
   const rank = ({ envelope }: UnderWay): number => Number(isHeartbeat(envelope.payload));

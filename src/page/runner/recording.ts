@@ -46,7 +46,7 @@ export interface Frame {
   readonly why: string;
   /** Skipped when stepping, such as a heartbeat that changed nothing. */
   readonly isQuiet: boolean;
-  /** The message of this step. A folded step has the last message in each direction. */
+  /** The messages to draw. If several frames were collapsed into this one, the last message in each direction. */
   readonly traffic: readonly { readonly envelope: Envelope; readonly fate: Fate }[];
   /** The directions in which the network loses every message. */
   readonly cuts: readonly Cut[];
@@ -68,7 +68,7 @@ export interface Recording {
   readonly failure: ScenarioError | null;
   /** The checker's first finding, if the members broke a guarantee. The script plays on, to show the harm. */
   readonly violation: string | null;
-  /** The harm to the people who want the seat. The recording ends with that command. */
+  /** What a broken guarantee did to the customers (see `BoxOffice`), or null. The recording stops at the first harm. */
   readonly harm: string | null;
 }
 
@@ -104,7 +104,10 @@ export function record(text: string): Recording {
 /** These events start or end an attempt to lead. */
 const TURNING_POINTS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
 
-/** Only the last command counts, because the picture shows the members and the network as that command left them. */
+/**
+ * The messages to draw for collapsed frames: the last one in each direction. Only the last command's count, because the
+ * picture shows the cluster as that command left it.
+ */
 function trafficOf(frames: readonly Frame[]): Frame["traffic"] {
   const all = frames.filter(({ command }) => command === frames.at(-1)?.command).flatMap(({ traffic }) => traffic);
   return [...new Map(all.map((each) => [`${each.envelope.from}>${each.envelope.to}`, each])).values()];
@@ -157,12 +160,13 @@ class Recorder {
   }
 
   #noteViolation(finding: string): void {
-    // The checker identifies a write by its value. Reusing the value of a refused write causes a false alarm.
+    // Ignore a finding about a value that was proposed twice. The checker identifies writes by value, so retrying a
+    // refused write would cause a false alarm.
     const [value = ""] = finding.split(" ", 1);
     if (this.#written.indexOf(value) === this.#written.lastIndexOf(value)) this.#violation ??= finding;
   }
 
-  /** Collapses the frames below a caption into one step. A single message keeps its arrow. */
+  /** Collapses the frames of the commands under a `#>` caption into one step. A single message keeps its arrow. */
   #fold(): void {
     const caption = captionOf(this.#player.script.commands, this.#command);
     if (caption === null) return;
@@ -174,7 +178,7 @@ class Recorder {
     this.#frames.push({ ...last, ...arrow, why: caption.text, isQuiet: false });
   }
 
-  /** A message's arrival closes the previous frame. By this point, the message is no longer in the network. */
+  /** Records an event of the scenario. Each message that arrives or is lost starts a new frame. */
   #hear(note: Note): void {
     const { stage } = this.#player;
     if (stage.hasCluster) this.#office.hear(note, stage.cluster);
@@ -257,7 +261,7 @@ class Recorder {
     });
   }
 
-  /** One "Time passes" per command is enough, unless something happens. */
+  /** Whether this frame would only repeat "Time passes": its command already has a frame, and nothing has changed. */
   #isIdleTick(members: readonly MemberView[]): boolean {
     const before = this.#frames.at(-1);
     if (before?.command !== this.#command || this.#told.length + this.#answers.length > 0) return false;
@@ -268,12 +272,12 @@ class Recorder {
     const before = this.#frames.at(-1)?.members;
     if (this.#answers.length > 0) return false;
     if (isHeartbeat(payload) && members.every((member, at) => member === before?.[at])) return true;
-    // Only `run` hides the messages below. To see them, deliver the messages one by one.
+    // Hide routine messages, such as heartbeat replies, only during `run`. Delivering them one by one shows them.
     const { name, words } = this.#player.script.commands[this.#command] as Command;
     if (name !== "run") return false;
     if (fate === "down" || payload.type === "heartbeatReply") return true;
     if (fate === "cut" && payload.type === "accept") return payload.values.length === 0;
-    // While no time passes, nobody tries again. So a refusal is the result.
+    // Show a refused pre-vote in a `run` without a duration: no retry follows, so the refusal is the outcome.
     if (payload.type === "preVoteReply" && !payload.granted && words.length === 0) return false;
     const isAboutTrying = ["preVote", "preVoteReply", "reject"].includes(payload.type);
     return isAboutTrying && this.#events.every(({ type }) => !TURNING_POINTS.includes(type));

@@ -9,7 +9,7 @@ const PAXOS = readFileSync(join(ROOT, "src/paxos-made-simple/paxos.ts"), "utf8")
 
 const escaped = (text) => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
-/** The result is one line, because an empty line would end an HTML block of Markdown. */
+/** Highlights code as one line of HTML, because an empty line would end an HTML block in Markdown. */
 function listing(code) {
   const marked = escaped(code.trim()).replaceAll(/(\/\/.*)|\b(?:class|const|for|if|let|return)\b/g, (text, comment) =>
     comment ? `<i>${text}</i>` : `<b>${text}</b>`,

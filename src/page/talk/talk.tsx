@@ -7,7 +7,7 @@ import { loadRunner } from "../runner/load-runner.ts";
 import { hasLiveCluster, Live } from "../live/live.tsx";
 import { Simulated } from "../live/simulated.tsx";
 
-// People who know reveal.js add this out of habit. Its print view would undo the layout of the slides.
+// Remove `?print-pdf` from the URL, because the print view of reveal.js would undo the layout of the slides.
 if (location.search.includes("print-pdf")) history.replaceState(null, "", location.href.replace("print-pdf", ""));
 
 const deck = new Reveal({
@@ -19,15 +19,15 @@ const deck = new Reveal({
   margin: 0,
   maxScale: 4,
   transition: "none",
-  // The scroll view for narrow windows rearranges the slides, and they would not print.
+  // Turn off reveal.js's scroll view for narrow windows, because it rearranges the slides and breaks printing.
   scrollActivationWidth: 0,
-  // The demo's buttons keep the keys that press them.
+  // While the live demo has the focus, Space and Enter press its buttons and do not change the slide.
   keyboardCondition: ({ key }: KeyboardEvent) =>
     !document.activeElement?.closest("[data-live]") || (key !== " " && key !== "Enter"),
 });
 await deck.initialize();
 
-// The slide numbers of reveal.js do not print.
+// Number the slides ourselves, because the slide numbers of reveal.js do not appear in print.
 let part = "";
 for (const [index, slide] of deck.getSlides().entries()) {
   part = slide.dataset["part"] ?? part;
@@ -42,5 +42,5 @@ async function addCluster(place: Element): Promise<void> {
   show();
 }
 
-// The presenter's window would simulate a second cluster, whose buttons do nothing on the wall.
+// Skip the live demo in the speaker view, where it would simulate a second cluster that the audience cannot see.
 if (!deck.isSpeakerNotes()) await Promise.all([...document.querySelectorAll("[data-live]")].map(addCluster));

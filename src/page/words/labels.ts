@@ -14,13 +14,13 @@ type Term = (typeof TERMS)[number];
 export interface Labels {
   role(member: MemberView): string;
   promise(member: MemberView): string;
-  /** Short enough for an arrow. */
+  /** A message's label, short enough to fit on its arrow. */
   message(envelope: Envelope): string;
   /** The whole message with its sender and receiver, for tooltips and screen readers. */
   detail(envelope: Envelope): string;
   /** An entry in the table of the log. */
   value(name: string): string;
-  /** An entry beside a member. Only requests appear there, so that no barrier pushes a name out. */
+  /** The label of a log entry beside a member. Only clients' writes get one, so that internal entries take no room. */
   request(name: string): string;
   ballot(name: string): string;
   /** Null while the table of the log stays hidden. */
@@ -95,7 +95,7 @@ function messageLabel(payload: Payload, known: ReadonlySet<Term>): string {
   }
 }
 
-/** An arrow has room for one short name. */
+/** Values on a message's arrow are truncated to this many characters. */
 const MAX_LIST_LENGTH = 5;
 
 function shortList(names: readonly string[]): string {

@@ -108,7 +108,7 @@ function lastFrameBefore(frames: readonly Frame[], command: number): number {
   return frames.findLastIndex((frame) => frame.command < command);
 }
 
-/** The text at frame `at`: the newest parts, after an answer that this frame reveals. */
+/** The parts of a lesson to show at frame `at`: the newest ones, and any question that this frame answers. */
 export function partsAt({ parts }: Lesson, at: number): Lesson["parts"] {
   const newest = parts.findLast(({ after }) => after <= at);
   return parts.filter(

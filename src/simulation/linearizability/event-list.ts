@@ -106,7 +106,7 @@ export class EventList {
   }
 }
 
-/** Like `elementAt`, but only for node tables, which keeps it fast. */
+/** Like `elementAt`, but only for `Int32Array`, because a function that sees one type of array runs faster. */
 function entry(table: Int32Array, index: number): number {
   const value = table[index];
   if (value === undefined) throw new RangeError(`no node ${index}`);

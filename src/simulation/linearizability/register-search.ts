@@ -177,10 +177,7 @@ export class RegisterSearch {
     this.#writesPlaced = this.#countWritesPlaced();
   }
 
-  /**
-   * Writes are placed in order, and the floor is the revision of the last one. So the floor determines how many are
-   * placed.
-   */
+  /** How many writes are linearized so far. They are placed in revision order, so count those up to `state.floor`. */
   #countWritesPlaced(): number {
     let placed = this.#writesPlaced;
     const revisionAt = (index: number): number => this.#revision(elementAt(this.#writes, index));

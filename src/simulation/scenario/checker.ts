@@ -61,8 +61,7 @@ export class Checker {
   readonly #knownChosen = new Map<number, number>();
   readonly #failedCommands = new Set<string>();
   /**
-   * Per member, the acknowledgement checked last. The next one usually continues from there, and votes are never
-   * withdrawn.
+   * Per member, the range of acknowledged slots that is already checked, so that only new slots are checked next time.
    */
   readonly #acknowledged = new Map<
     number,
@@ -213,7 +212,7 @@ export class Checker {
       );
   }
 
-  /** Only scenarios need individual commands, so they are decoded on demand. */
+  /** Decodes the commands of newly decided slots. This is done on demand, because only scenarios need them. */
   #readDecided(): void {
     while (this.#commandEnds.length <= this.decidedThrough) {
       this.#commands.push(...commandTexts(this.decided(this.#commandEnds.length) as ValueBytes));

@@ -32,7 +32,7 @@ export class Stopped extends Error {
   override name = "Stopped";
 }
 
-/** More turns than this mean that a member keeps triggering itself. */
+/** If a member still produces effects after this many rounds of `settle`, it is in an endless loop. */
 const MAX_SETTLE_TURNS = 1_000;
 
 const encoder = new TextEncoder();

@@ -122,7 +122,7 @@ export class SimulatedMember {
     if (input.type !== "tick" || input.nowMs >= this.#quietUntilMs) this.#quietUntilMs = -Infinity;
   }
 
-  /** Drivers skip ticks that the core declared to have no effect. So check that they have none. */
+  /** Takes the core's effects. Asserts that ticks before `quietUntilMs` had none, because real members skip them. */
   takeEffects(): Effects {
     const core = this.#running();
     const effects = core.takeEffects();

@@ -8,7 +8,7 @@ import { decodeValue } from "../../paxos/value.ts";
 
 /** Maximum number of members in a scenario: each is one digit. */
 export const MAX_SCENARIO_MEMBERS = 9;
-/** A simulated lifetime needs more ids, because each lost disk takes one. */
+/** The most member ids in a simulated run. A run needs more ids than members, because each lost disk uses one up. */
 export const MAX_MEMBER_IDS = 59;
 
 /** The member ids by number. Computed once, because checkers need them for every record. */

@@ -4,7 +4,7 @@ import type { Message, MessageType } from "../../paxos/messages.ts";
 export type Payload = Message | { readonly type: "snapshot" };
 export type PayloadType = MessageType | "snapshot";
 
-/** Heartbeats are frequent, and rarely affect the outcome. */
+/** Whether a message is a heartbeat or the reply to one. */
 export function isHeartbeat({ type }: Payload): boolean {
   return type === "heartbeat" || type === "heartbeatReply";
 }

@@ -79,7 +79,7 @@ export class Player {
     trace.at(null);
   }
 
-  /** The trace shows the repeated commands once, without their effects. */
+  /** Plays a `repeat` block. The trace shows its commands once, without their effects. */
   #repeat(command: Command): void {
     const words = new Words(command);
     const times = words.number("a number of times");

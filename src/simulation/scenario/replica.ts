@@ -24,7 +24,7 @@ export class Replica {
   readonly #commands: string[] = [];
   #handle: SnapshotHandle;
 
-  /** A member that joined later starts with a newer configuration than the first entries that it applies. */
+  /** Starts from `snapshot`, or else empty, with the configuration that the member was bootstrapped or added with. */
   constructor(bootstrap: ConfigurationInForce, snapshot: ReplicaSnapshot | null) {
     const known = { configuration: bootstrap.configuration, configurationSlot: bootstrap.slot as Slot };
     this.#handle = snapshot?.handle ?? {

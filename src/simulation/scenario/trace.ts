@@ -17,7 +17,7 @@ export type Detail = "heartbeats" | "messages" | "outcomes" | "nothing";
 
 export const DETAILS: readonly Detail[] = ["heartbeats", "messages", "outcomes", "nothing"];
 
-/** A longer trace is unreadable, and points to a mistake in the script. */
+/** A scenario fails if its trace exceeds this many lines, which points to a mistake in the script. */
 const MAX_LINES = 20_000;
 
 /**

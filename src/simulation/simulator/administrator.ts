@@ -15,7 +15,7 @@ export interface AdministratorParts {
   readonly computers: readonly Computer[];
   readonly checker: SafetyChecker;
   readonly cluster: string;
-  /** The random stream for concurrent second changes and for replacements. */
+  /** A separate random stream for the second change of `changeTwice`, so that it does not shift a seed's other draws. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
@@ -141,7 +141,7 @@ export class Administrator {
       replaces: random.chance(0.5) ? random.pick(voters) : null,
     }));
     const removals = [...learners, ...voters].map((memberId): ConfigurationChange => ({ type: "remove", memberId }));
-    // Removed members never return. Without this limit, most clusters would shrink to one or two members.
+    // Rarely remove a member from a small cluster. Otherwise most clusters would shrink to one or two members.
     const leaving = voters.length >= SMALL_CLUSTER || random.chance(0.2) ? [random.pick(removals)] : [];
     return [...adds, ...promotions, ...promotions, ...leaving].filter((change) =>
       this.#leavesQuorum(configuration, change),

@@ -21,9 +21,9 @@ export interface Bounds {
   readonly silentMs: number;
   /** A request at a member of a working quorum succeeds within this time. */
   readonly requestMs: number;
-  /** Links that are cut have closed after this time. */
+  /** Members notice a cut link, and close it, within this time. */
   readonly noticeMs: number;
-  /** The writes of a backlog end within this time. */
+  /** The large writes that build a backlog for a stopped follower must finish within this time. */
   readonly backlogMs: number;
   /** A member that missed a backlog restarts, catches up and serves within this time. */
   readonly catchUpMs: number;

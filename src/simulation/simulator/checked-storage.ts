@@ -27,7 +27,7 @@ export async function readAllRecovered(storage: Storage): Promise<RecoveredState
   return { ...recovered, entries: [...chosen, ...recovered.entries] };
 }
 
-/** The real storage, with the checker informed of every write. Everything but an append can take long. */
+/** Wraps the real storage to report every write to the safety checker, and to delay jobs such as snapshots. */
 export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Storage {
   const { world, checker, number, disk, takeTime } = deps;
   const slowly = <T>(job: Promise<T>): Promise<T> => {
@@ -52,7 +52,7 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
     allowVersion: (version) => slowly(storage.allowVersion(version)),
     append: (records, firstRecord) => {
       world.expectPromises();
-      // Records on a restored volume count only once a peer hears from this member.
+      // Hide a restored volume's records from the safety checker. They matter only once a peer hears from the member.
       if (!disk.wasRestored) checker.recorded(number, records);
       const member = deps.member();
       if (member?.leads === true) checker.logMayRunAhead(member.waitMs("logAhead"));

@@ -37,7 +37,7 @@ const RETRY_MS = 50;
 const NOTICE_MS = 50;
 const PROBE_MS = 500;
 const MAX_BURST = 30;
-/** Marks a long value in the history. Only the command carries its padding, which consists of zeros. */
+/** The suffix of a value that is padded with zeros when it is sent. The recorded history omits the padding. */
 const LONG = "~";
 const NO_RESULT = { unreachable: null, noAnswer: null } as const;
 const decoder = new TextDecoder();
@@ -169,7 +169,7 @@ export class Clients {
     computer.whenAwake(boot, () => {
       try {
         const watch = member.watch(request, reader);
-        // A client can only reach a running process.
+        // Defer the watch's `resume` while the member's process is paused, and drop it if the process has ended.
         begun({ ...watch, resume: () => computer.whenAwake(boot, () => watch.resume()) });
       } catch (error) {
         if (!(error instanceof SynodError)) throw error;

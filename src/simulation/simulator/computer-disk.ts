@@ -88,7 +88,7 @@ export class ComputerDisk {
     this.#disk = this.#make();
   }
 
-  /** The files, for a fault that bypasses the process. */
+  /** Marks the disk as corrupt, and returns its files so that a fault can change them directly. */
   tamper(): SimulatedDisk {
     this.#isCorrupt = true;
     return this.#disk;
@@ -174,7 +174,7 @@ export class ComputerDisk {
     world.after(ms, end);
   }
 
-  /** The caller may be awaiting a promise, so drain promises afterward. */
+  /** Calls `proceed` once the process is not paused, and has the simulator run any promises that it settles. */
   #onceAwake(proceed: () => void): void {
     const { pause, world } = this.#deps;
     if (pause.paused) return pause.waitFor(() => this.#onceAwake(proceed));

@@ -71,7 +71,7 @@ export interface ComputerOptions<M extends Member = Member> {
 export const DIRECTORY = "data";
 /** Time until the next attempt after a start that failed with a transient error. */
 const RESTART_MS = 300;
-/** A member on a restored volume is removed if no peer detects it within this time. */
+/** A member on a restored volume is taken out of the run unless a peer detects its old data within this time. */
 const UNMET_MS = 100;
 /** The maximum time until clients notice that a process has ended. */
 const NOTICE_MS = 50;
@@ -217,7 +217,10 @@ export class Computer<M extends Member = Member> {
     });
   }
 
-  /** Disk errors can be transient. A corruption error is legitimate only if the disk really is corrupt. */
+  /**
+   * Handles a failed start: retries after a transient disk error, and retires a member whose disk really is corrupt.
+   * Any other error fails the run.
+   */
   #startFailed(error: unknown): void {
     const { world, checker } = this.#options;
     const fence = fenceOf(error);
@@ -267,7 +270,8 @@ export class Computer<M extends Member = Member> {
     });
     if (storage.stateVersion > this.#codec.newest) return this.#refuseDirectory(storage);
     if (storage.bootstrap === null) {
-      // After losing its disk, this is a new member, and nobody asked it to join (rule 13, lost disk, new member).
+      // Retire a member whose disk was lost: the bootstrap record does not list its new id (rule 13, lost disk, new
+      // member).
       if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
       await storage.saveBootstrap(bootstrap);
     }
@@ -369,7 +373,7 @@ export class Computer<M extends Member = Member> {
       repaired: () => checker.countEffect("repaired"),
       warning: (message, error) => {
         checker.warning(this.number, message, error);
-        // Work in the background reports every error as a warning, which would hide a failed assertion.
+        // Fail the run on a broken invariant, which a member's background work reports only as a warning.
         if (error instanceof InvariantError) world.fail(error);
       },
     };
@@ -384,8 +388,8 @@ export class Computer<M extends Member = Member> {
   }
 
   /**
-   * A member on a restored volume has forgotten promises. That is harmless as long as no peer hears from it (rule 13,
-   * lost disk, new member). If one does, the checker must know what the member believes.
+   * Whether a message from a member on a restored volume can reach its peer. Such a member has forgotten promises (rule
+   * 13, lost disk, new member), so once it sends a vote, the checker is told what it read from its disk.
    */
   #mayTakePart(to: number, sent: PeerMessage): boolean {
     const { checker, network } = this.#options;
@@ -540,7 +544,7 @@ export class Computer<M extends Member = Member> {
   whenAwake(boot: number, task: () => void): void {
     if (boot !== this.#boot) return;
     if (this.#pause.paused) return this.#pause.waitFor(() => this.#whenResumed(boot, task));
-    // The start of a process is a chain of promises.
+    // Startup is asynchronous, so any task during it may settle promises, which must run before the next event.
     if (this.#starting) this.#options.world.expectPromises();
     try {
       task();
@@ -560,7 +564,7 @@ export class Computer<M extends Member = Member> {
     checker.state(this.number, member.appliedSlot, member.state.checksum, world.nowMs);
   }
 
-  /** Nobody tracked whether the delayed task can settle a promise, so assume that it does. */
+  /** Runs a task that a pause has delayed. Assumes that it may settle promises, because that was not recorded. */
   #whenResumed(boot: number, task: () => void): void {
     this.#options.world.expectPromises();
     this.whenAwake(boot, task);

@@ -102,7 +102,10 @@ function isWalFile(path: string): boolean {
   return dirname(path).endsWith(`/${WAL_DIRECTORY}`);
 }
 
-/** Tags count up from the start of a segment. Earlier corruption of unused space can look like a tag, but does not fit. */
+/**
+ * The tag (sequence number) of the last batch in a WAL segment. Follows only consecutive tags, because earlier
+ * corruption of unused space can look like a tag.
+ */
 function highestTag(bytes: Uint8Array): number {
   let highest = isBlankSector(bytes, 0) ? 0 : tagAt(bytes, 0);
   for (let at = 0; highest > 0 && at < bytes.length; at += SECTOR_BYTES)

@@ -20,7 +20,7 @@ export interface FaultParts {
   readonly lull: (ms: number) => void;
   readonly administrator: Administrator;
   readonly checker: SafetyChecker;
-  /** The random stream for the faults in `LATER_FAULTS`. */
+  /** The random stream for `LATER_FAULTS`. It is separate so that they do not shift a seed's other draws. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
@@ -179,7 +179,7 @@ export class Faults {
   get quorumStays(): boolean {
     const { checker } = this.#parts;
     const { configuration } = checker;
-    // This is called before every event, but the configuration rarely changes.
+    // Cache the result per configuration, because this getter runs before every simulated event.
     if (configuration !== this.#quorumCheck?.configuration) {
       const stays = this.#reachQuorum(
         configuration.voters.map(({ id }) => memberNumber(id)),
@@ -442,8 +442,8 @@ export class Faults {
   }
 
   /**
-   * Corruption is permanent, so it must leave a quorum that holds all chosen entries. While the membership changes, no
-   * disk may be corrupt.
+   * Whether this computer's disk may be lost or corrupted: a majority of voters must stay intact, and no membership
+   * change may be in progress.
    */
   #mayLose(computer: Computer): boolean {
     const { checker, administrator } = this.#parts;

@@ -13,7 +13,7 @@ import type { SimulationReport } from "./simulation.ts";
 const SECOND_MS = 1_000;
 /** Maximum time spent on shrinking a failing run. */
 const SHRINK_MS = 5 * 60_000;
-/** Longer than the trace of any run that terminates. */
+/** The most trace lines to keep in memory. Only a run that never ends produces more. */
 const MAX_TRACE_LINES = 200_000;
 
 const flags = readFlags(process.argv);

@@ -23,7 +23,7 @@ export interface NetworkFaults {
 
 /** One end of the links: a computer. */
 export interface Endpoint {
-  /** Only members of one cluster link. */
+  /** The cluster id of the computer's member. Links open only between computers with the same id. */
   readonly cluster?: string | undefined;
   /** A process is listening. */
   readonly reachable: boolean;
@@ -67,7 +67,7 @@ export class Network {
   readonly #cuts = new Map<number, number>();
   /** For each path, the earliest time at which the next in-order message may arrive. */
   readonly #lastArrivalMs: Float64Array;
-  /** The same for urgent messages that overtake. */
+  /** For each path, the earliest time at which the next urgent message may arrive. It can overtake bulk data. */
   readonly #lastUrgentArrivalMs: Float64Array;
   /** For each path, when the last byte that is queued now will have left. */
   readonly #busyUntilMs: Float64Array;
@@ -228,7 +228,9 @@ export class Network {
     return arrivalMs;
   }
 
-  /** If the peer is still unreachable, the next attempt comes when it starts or when its path is restored. */
+  /**
+   * Tries once to reopen a link after a delay. If that fails, a peer's start or a healed path triggers the next try.
+   */
   #connectLater(a: number, b: number): void {
     const openingMs = OPENING_ROUND_TRIPS * 2 * oneWayMs(periodAt(this.#profile, this.#world.nowMs), a, b);
     this.#world.after(openingMs + RECONNECT_MS * (0.5 + this.#random.next()), () => this.#connect(a, b));

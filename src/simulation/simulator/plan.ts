@@ -36,7 +36,7 @@ export const FAULTS = [
   "lull",
   "slowJobs",
 ] as const;
-/** Faults added later. They draw from their own random streams, so that runs without them stay the same. */
+/** Faults that were added after seeds had been recorded. They use separate random streams, to preserve those runs. */
 export const LATER_FAULTS: ReadonlySet<Fault> = new Set([
   "flap",
   "changeTwice",
@@ -58,7 +58,7 @@ export const BACKLOG_BYTES = 32 * 1024 * 1024;
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
 export const LAST_SEED = 0xffff_ffff;
 
-/** Lower seeds have no tiny bounds. Many of them are recorded, and must keep their runs. */
+/** Only seeds from here on may get tiny internal limits, because many lower seeds are recorded and must not change. */
 export const FIRST_TINY_SEED = 20_000;
 
 /** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
@@ -168,7 +168,7 @@ export function drawPlan(wholeSeed: number, { latencyProfile: wanted, ...overrid
   const fast = { ...drawFastPlan(seed), latencyProfile, longValueBytes, stepMs, livenessFault };
   const plan = stepMs === 0 ? fast : slowedDown(fast);
   if (stepMs > 0 || livenessFault === "backlog") return override(withRealSizes(plan), overrides);
-  // A liveness phase expects that no request is refused as busy.
+  // Use no tiny bounds in a run with a liveness phase, which expects that no request is refused as busy.
   const isTiny = seed >= FIRST_TINY_SEED && seed % 3 === 1 && livenessFault === "none";
   return override(isTiny ? withTinyBounds(plan, seed) : plan, overrides);
 }
@@ -187,7 +187,7 @@ export function drawBound(seed: number, name: string, usual: number, least: numb
   return Math.min(usual, random.pick([usual, usual, usual, least, least, least * random.integer(2, 4)]));
 }
 
-/** A liveness phase takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
+/** Draws the lasting fault for a run's liveness phase. Most runs get none, because it at least doubles their time. */
 function drawLivenessFault(seed: number): LivenessFault {
   const random = new SeededRandom(seed ^ 0x45282238);
   if (random.chance(0.8)) return "none";
@@ -256,7 +256,7 @@ function drawFastPlan(seed: number): FastPlan {
   };
 }
 
-/** In a slow latency profile faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */
+/** Adapts a plan to slow links and disks: faults are rarer and clients wait longer, or nothing would ever succeed. */
 function slowedDown(plan: Plan): Plan {
   const { stepMs, faults } = plan;
   const rates = FAULTS.map((fault) => [fault, faults[fault] / (1 + stepMs / 100)]);
@@ -268,7 +268,7 @@ function slowedDown(plan: Plan): Plan {
   };
 }
 
-/** Tiny limits allow only a few writes for each round trip or sync. So runs that depend on speed get larger ones. */
+/** Gives a plan realistic message and file sizes. Tiny ones allow only a few writes per round trip or sync. */
 export function withRealSizes(plan: Plan): Plan {
   const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
   const isLarge = plan.livenessFault === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
@@ -281,7 +281,7 @@ export function withRealSizes(plan: Plan): Plan {
   };
 }
 
-/** Faults that were added later get a rate of 0 here. Their rates come from a separate random stream. */
+/** Draws the rate of each fault. Those in `LATER_FAULTS` get 0 here; see `drawLaterFaults`. */
 function drawFaults(random: SeededRandom): Plan["faults"] {
   const rate = (usual: number): number => usual * random.pick([0, 0, 1, 3, 10]);
   return {
@@ -323,7 +323,9 @@ function drawCoordinators(seed: number): number {
   return new SeededRandom(seed ^ 0x1f83d9ab).pick([0, 0, 2, 5]);
 }
 
-/** Drawn from a separate stream, so that the rest of the plan does not shift. */
+/**
+ * Draws the rates of `LATER_FAULTS` from a separate random stream, so that the rest of a seed's plan stays the same.
+ */
 function drawLaterFaults(
   seed: number,
 ): Pick<Plan["faults"], "flap" | "changeTwice" | "replace" | "restoredDisk" | "lull" | "slowJobs"> {
@@ -338,7 +340,7 @@ function drawLaterFaults(
   };
 }
 
-/** Half of the runs use the production limits, which no run reaches. */
+/** Draws the limits on sessions: small ones for half of the runs, because no run reaches those of production. */
 function drawStateLimits(seed: number): StateLimits {
   const random = new SeededRandom(seed ^ 0x6a09e667);
   if (random.chance(0.5)) return DEFAULT_STATE_LIMITS;
@@ -352,7 +354,10 @@ function drawStateLimits(seed: number): StateLimits {
   };
 }
 
-/** With one broken disk, most partitions leave no quorum. So the broken disk is often the only fault that remains. */
+/**
+ * Draws whether one disk stays full or hung while only a quorum is healed. If so, the partition is often dropped,
+ * because both together would rarely leave a quorum.
+ */
 function drawUnhealedDisk(seed: number): Partial<Plan> {
   const random = new SeededRandom(seed ^ 0x78dde6e4);
   const unhealedDisk = random.pick(["works", "works", "full", "hung"] as const);

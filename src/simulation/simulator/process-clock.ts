@@ -42,7 +42,7 @@ export class ProcessClock implements MemberClock {
     world.after(clock.worldMs(ms), () => {
       if (cancelled) return;
       world.expectPromises();
-      // The timer may be cancelled after a pause, by a task that fell due before it.
+      // Check `cancelled` again: if the process is paused, an earlier deferred task may still cancel this timer.
       this.#deps.run(() => cancelled || task());
     });
     return () => (cancelled = true);

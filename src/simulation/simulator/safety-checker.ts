@@ -49,7 +49,7 @@ export class SafetyChecker {
   readonly #computers = new Map<number, ComputerRecord>();
   #highestWon = ZERO_BALLOT;
   #acceptBytes = 0;
-  /** The most by which slow commits have raised any leader's limit on log time. */
+  /** How much further than usual any leader has let log time run ahead of its quorum. See `logMayRunAhead`. */
   #extraAheadMs = 0;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
@@ -276,7 +276,7 @@ export class SafetyChecker {
     return silentMs;
   }
 
-  /** A leader has applied its whole log, up to `slot`. So the log is silent because nobody writes. */
+  /** Notes that a leader is idle, with its whole log applied. So this time without entries is not an outage. */
   leaderRests(slot: Slot, atMs: number): void {
     const last = this.#applied.at(-1);
     if (last?.slot !== slot) return;

@@ -50,7 +50,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
   readonly #world: World;
   readonly #newestVersion: number;
 
-  /** The parts take their random streams in this order. Another order would change the run of every seed. */
+  /** Keep the order in which components fork their random streams here. Another would change the run of every seed. */
   constructor(options: ClusterOptions<M, W>) {
     const { world, plan, program, log } = options;
     const machine = program.loadMachine();
@@ -61,7 +61,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
     const bootstrap = { cluster: "c".repeat(32), origin: bootstrappedAt(0), configuration, configurationSlot: slot(0) };
     this.checker = new SafetyChecker(configuration, plan.limits, log, { silentMs: this.bounds.silentMs });
     const { limits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
-    // Faults added later draw from their own stream, so that older seeds still lead to the same run.
+    // `LATER_FAULTS` draw from their own random stream, so that recorded seeds still lead to the same run.
     const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);
     this.computers = Array.from({ length: plan.size + plan.spares }, (_, index) => {
       return new Computer(index + 1, plan.clockRates[index] ?? 1, index < plan.size ? bootstrap : null, {
@@ -111,8 +111,8 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
   }
 
   /**
-   * A peer that does not remember the lost records would let a restored volume vote, and the log could fork (rule 13,
-   * lost disk, new member).
+   * Whether every peer remembers this member as having more than `records` WAL records. Only then is an old copy of its
+   * volume sure to be detected before it votes (rule 13, lost disk, new member).
    */
   #isRemembered(number: number, records: number): boolean {
     const others = this.active().filter((computer) => computer.number !== number);
@@ -195,8 +195,8 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
   }
 
   /**
-   * A member that promised a higher ballot than the leader's rejects the leader's messages and does not help it (rule
-   * 7, pre-vote).
+   * Whether all these members have promised the same ballot. One with a higher ballot than the leader's would reject
+   * the leader's messages (rule 7, pre-vote).
    */
   #haveOneBallot(computers: readonly Computer<M>[]): boolean {
     const [first, ...others] = computers.map(({ member }) => member?.core.status().ballot ?? ZERO_BALLOT);

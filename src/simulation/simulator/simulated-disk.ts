@@ -205,7 +205,7 @@ export class SimulatedDisk {
     else this.#wait(call);
   }
 
-  /** Concurrent calls can overtake each other. A call that waited and is now the only one needs no random delay. */
+  /** Delays a disk call by its latency and a few random steps, so that concurrent calls can overtake each other. */
   #wait<T>(call: Call<T>): void {
     const proceed = (waited: boolean): void => {
       const turns = this.#random.integer(1, 3);
@@ -312,7 +312,7 @@ export class SimulatedDisk {
     return handle;
   }
 
-  /** Writing and syncing log batches is most of what a disk does. This path creates no promise per step. */
+  /** Writes and syncs WAL batches. This is the simulator's hottest disk path, so it uses callbacks, not promises. */
   #durableWriter(process: number): DurableWriter {
     return {
       write: (handle, bytes, position, onDone) => {

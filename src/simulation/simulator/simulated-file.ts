@@ -6,7 +6,7 @@ const SECTOR = 512;
 const NO_BYTES = new Uint8Array(0);
 /** Shorter runs of zeros are stored like any other data. */
 const MIN_ZERO_BYTES = 4_096;
-/** Files longer than this are not expected to be filled. */
+/** The most bytes to allocate in advance for a file that was extended with zeros, such as a blank WAL segment. */
 const MAX_EXPECTED = 65_536;
 
 /** A growable byte buffer. Memory is allocated on the first write; everything beyond the allocation reads as zeros. */
@@ -36,7 +36,7 @@ class Growing {
   }
 
   set(bytes: Uint8Array, position: number): void {
-    // Blank segments are created with large writes of zeros.
+    // Allocate no memory for a large write of zeros, which is how blank WAL segments are created.
     if (position >= this.#bytes.length && bytes.length >= MIN_ZERO_BYTES && isZero(bytes, 0, bytes.length))
       return this.growTo(position + bytes.length);
     this.#hold(position + bytes.length);
@@ -46,7 +46,7 @@ class Growing {
   #hold(length: number): void {
     this.growTo(length);
     if (length <= this.#bytes.length) return;
-    // A WAL segment has its full length before anything is written to it.
+    // Allocate up to the file's length at once, because a preallocated WAL segment will be filled.
     const expected = Math.min(this.#length, MAX_EXPECTED);
     const larger = new Uint8Array(Math.max(length, 2 * this.#bytes.length, expected));
     larger.set(this.#bytes);
@@ -100,7 +100,7 @@ export class SimulatedFile {
     this.#dirty.push({ from: position - (position % SECTOR), to: Math.ceil(end / SECTOR) * SECTOR });
   }
 
-  /** The bytes are gone from the disk at once, which is the worst case. */
+  /** Truncates the file in the cache and on disk at once, without waiting for a sync. That is the worst case. */
   truncate(length: number): void {
     this.#cache.truncate(length);
     this.#disk.truncate(length);

@@ -256,7 +256,7 @@ class Simulation {
   async #expectSteppedDown(canStay: () => boolean): Promise<void> {
     const { stalled } = this.#faults;
     if (stalled?.member?.leads !== true) return;
-    // An earlier hang counts as a slow sync, and makes the leader more patient with its disk. Its clock may be slow.
+    // Wait longer if an earlier slow sync has raised the leader's disk timeout. The 1.2 allows for a slow clock.
     const longerMs = 1.2 * (stalled.member.core.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs);
     if (longerMs > 0 && !(await this.#runUndisturbed(longerMs, canStay))) return;
     if (stalled.member?.leads !== true) return;
@@ -267,7 +267,7 @@ class Simulation {
 
   /** Leases are no longer being renewed, so each must expire within its TTL plus a short delay (rule 25, leases). */
   async #expectLeasesEnd(): Promise<void> {
-    // A removed member keeps the state that it had when it left.
+    // Check only current members, because a removed one keeps the leases that it had when it left.
     const hasDeadlines = (): boolean => this.#cluster.members.some(({ member }) => member?.state.hasDeadlines === true);
     const boundMs =
       MAX_TTL_MS * Math.max(...this.#plan.clockRates, 1 / Math.min(...this.#plan.clockRates)) +

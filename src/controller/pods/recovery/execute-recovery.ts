@@ -42,7 +42,7 @@ export async function allDone<T>(work: readonly Promise<T>[]): Promise<T[]> {
 async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOff }: Recovery): Promise<string | null> {
   const { client, name } = target;
   if (status?.conditions?.some(({ reason }) => reason === "Recovering") !== true) return "waiting for the controller";
-  // Even the finished pod of the controller's job holds its claim.
+  // Delete the controller's restore job, because even its finished pod keeps a claim from being deleted.
   await client.delete(target.at("Job", namesOf(name).restoreJob));
   await deleteJobs(target, (id) => id !== cluster);
   const set = await client.get<V1StatefulSet>(target.at("StatefulSet"));
@@ -78,7 +78,7 @@ async function renewClaims(
   }
   if (lost.length > 0) return `waiting for Kubernetes to delete ${lost.map(({ name }) => name).join(", ")}`;
   const claim = claims.find(({ ordinal }) => ordinal === first);
-  // The controller finds a claim by its labels, and must start a pod on this one.
+  // Create or label the claim that gets the new state, so that the controller finds it and starts a pod on it.
   if (claim === undefined) await target.client.create(firstClaim(cluster, first));
   else await target.client.patch(target.at("PersistentVolumeClaim", claim.name), { metadata: protection(target.name) });
   return null;

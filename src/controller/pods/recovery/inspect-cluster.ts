@@ -15,14 +15,14 @@ export type Answer = Pick<
 >;
 
 export interface InspectedClaim extends ObservedClaim {
-  /** Whether its volume is known to follow a pod to another node. */
+  /** Whether the claim's volume is known to be usable from another node. */
   readonly movable: boolean;
 }
 
-/** All that the decisions know about a cluster before they read its volumes. */
+/** What a recovery knows about a cluster from the API server and the members, before it reads any volume. */
 export interface Inspection extends Pick<Observed, "cluster" | "pods" | "nodes" | "bootstrap"> {
   readonly claims: readonly InspectedClaim[];
-  /** Only from the members that answered. */
+  /** The status of each member that answered. */
   readonly answers: readonly Answer[];
 }
 
@@ -42,7 +42,7 @@ export async function inspectCluster(target: Target): Promise<Inspection> {
 
 async function ask({ config, namespace }: Target, calls: MemberCalls, pod: string): Promise<Answer | null> {
   const tunnel = await PodTunnel.open(config, namespace, pod, MEMBER_PORT);
-  // The timeouts of `calls.status` are too short for a tunnel.
+  // Use the client for changes, which has a longer timeout: that of `calls.status` is too short for a port-forward.
   const answer = await calls
     .changes(tunnel.url)
     .status()

@@ -14,10 +14,13 @@ import type { Answer, Inspection, InspectedClaim } from "./inspect-cluster.ts";
 import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
 
-/** After this time, nobody can tell whether a command repeats an interrupted one, or asks for a new state. */
+/**
+ * If a recovery is older than this and its new cluster runs, the same command no longer counts as resuming it. The user
+ * may just as well want a new recovery.
+ */
 const REPEAT_MS = 3_600_000;
 
-/** The options of the two commands. */
+/** The options of `synod recover --kubernetes` and `synod backup restore --kubernetes`. */
 export interface Request {
   readonly verb: "recover" | "backup restore";
   readonly from?: string;
@@ -256,7 +259,7 @@ export function rulesToAdopt(cluster: PaxosCluster, archived: ArchiveReport["rul
 export function isUnchanged(before: Inspection, now: Inspection, request: Request): boolean {
   const gist = (inspection: Inspection): unknown => {
     const { usable, lost, nodesOff } = sortVolumes(inspection, request);
-    // Somebody else may have finished a whole recovery meanwhile, and that leaves no record.
+    // Compare the cluster id too, because it is the only sign that somebody else has finished a recovery meanwhile.
     const ids = [inspection.cluster.metadata.uid, presentCluster(inspection)];
     return [ids, nodesOff, usable.map(({ uid }) => uid), lost.map(({ uid }) => uid)];
   };

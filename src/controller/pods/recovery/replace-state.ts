@@ -19,7 +19,7 @@ import { preview } from "./preview.ts";
 import { type Inspection, inspectCluster } from "./inspect-cluster.ts";
 import { requireController, stopped, Target } from "../target.ts";
 
-/** The person who runs the command. The questions throw unless that person agrees. */
+/** The user who runs the command. `confirm` and `confirmOff` ask a question, and throw unless the answer is yes. */
 export interface Person extends Narrator {
   readonly confirm: (question: string) => Promise<void>;
   readonly confirmOff: (nodes: readonly string[]) => Promise<void>;
@@ -74,7 +74,7 @@ async function begin(target: Target, found: Inspection, request: Request, person
 
 async function unfinished(target: Target, error: unknown): Promise<never> {
   if (!(error instanceof SynodError)) throw error;
-  // This throws if somebody else has finished or cancelled the plan. The advice below would then be wrong.
+  // `read` throws if somebody else has finished or cancelled the recovery, so that we do not advise continuing it.
   await target.read();
   throw stopped(
     `${error.message.replace(" Nothing was changed.", "")} No member runs until the recovery is complete. ` +

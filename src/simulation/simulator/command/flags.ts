@@ -15,7 +15,7 @@ export interface Flags {
   readonly overrides: PlanOverrides;
 }
 
-/** Commander names an option after its flag. Four flags differ from their override. */
+/** The flags as commander parses them. Some are named differently in `PlanOverrides`: `rate` is `perSecond`. */
 type Raw = Omit<Flags, "overrides" | "limitMs"> &
   Omit<PlanOverrides, "faultPhaseMs" | "perSecond" | "longValueBytes" | "unhealedPartition"> & {
     readonly limit?: number;

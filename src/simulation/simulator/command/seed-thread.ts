@@ -92,7 +92,7 @@ export class SeedThread {
       else this.#give(message.type === "idle" ? null : message);
     });
     worker.on("error", (error: unknown) => (this.#cause ??= { type: "failed", seed: this.#seed, ...nameOf(error) }));
-    // All messages that the thread sent before it ended have arrived by now.
+    // Report a dead thread on "exit", because all messages that it sent have arrived by then.
     worker.on("exit", (code) => {
       this.#worker = null;
       const failure = this.#cause ?? {

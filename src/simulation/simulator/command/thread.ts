@@ -53,7 +53,7 @@ async function runSeed({ seed, overrides }: Task, log: ((line: string) => void) 
 // The main program of a search thread: runs one task after another.
 if (!isMainThread && parentPort !== null) {
   const deps = parentPort;
-  // Members constantly create errors as ordinary responses, and nobody reads their stack traces.
+  // Turn off stack traces to save time: members constantly create errors as ordinary responses.
   Error.stackTraceLimit = 0;
   const send = (message: ThreadMessage): void => deps.postMessage(message);
   const log = (line: string): void => send({ type: "line", line });

@@ -45,7 +45,7 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StoreStat
   for (const { command, result } of journal.acknowledged) replay.expectResult(command, result);
   for (const { query, result } of journal.answered) {
     if (query.type !== "range" || result.type !== "range") continue;
-    // The history of that revision may be compacted.
+    // Skip reads at revisions that the replayed state has compacted.
     if (result.revision < replay.state.compactRevision) continue;
     expectEqual(replay.state.answer({ ...query, revision: result.revision }), result);
   }
@@ -91,7 +91,7 @@ class Replay {
     const value = bytes === undefined ? null : decodeValue(bytes);
     if (value?.kind !== "commands") return;
     for (const command of value.commands) {
-      // The replay keeps all history, to compare reads with it.
+      // Skip compactions, because clients' reads are later compared with the replayed state's old revisions.
       if (command[0] === COMMANDS.compact.code) continue;
       const isRevoke = command[0] === COMMANDS.revokeLease.code;
       const { revision } = this.state;
@@ -136,7 +136,9 @@ class Replay {
     this.#ended.set(id, [...(this.#ended.get(id) ?? []), end]);
   }
 
-  /** Only the first copy of a revoke may end a lease. Its holder asked for that, so the lease did not end early. */
+  /**
+   * Applies a lease revocation, and notes that the lease did not expire. Throws if a retried one ends a newer lease.
+   */
   #revoke(slot: number, command: Uint8Array): Result {
     const { id } = decodeCommand(command) as Command & { readonly type: "revokeLease" };
     const existed = this.#leaseOf(id) !== null;
@@ -147,7 +149,9 @@ class Replay {
     return result;
   }
 
-  /** Clients sent one renewal for each lease, and each got its own response. */
+  /**
+   * Checks the results of a batch of lease renewals, and records each under the single renewal that its client sent.
+   */
   #addRenewals(ids: readonly LeaseId[], results: readonly Result[]): void {
     ids.forEach((id, index) => {
       const result = results[index] as Result;
@@ -160,7 +164,7 @@ class Replay {
 
   #addResult(command: Uint8Array, result: Result): void {
     const name = nameOf(command);
-    // Tenants send each change once, and no member may repeat it (rule 22, exactly once).
+    // Clients send each change of etcd's users once, so a duplicate in the log is a bug (rule 22, exactly once).
     if (traitsOf(command) === COMMANDS.changeUsers && this.#results.has(name))
       throw new Violation("a change of users is in the log twice");
     this.#results.set(name, [...(this.#results.get(name) ?? []), result]);
@@ -206,7 +210,7 @@ function expectAllChanges(state: StoreState, { start, end, from, next, changes }
 }
 
 function isSameChange(expected: Change, actual: Change): boolean {
-  // The member may have compacted the previous record, whereas the replay never compacts.
+  // Accept an event without its key's previous record, because the member may have compacted that.
   const previous = actual.previous === null ? null : expected.previous;
   return changeText({ ...expected, previous }) === changeText(actual);
 }

@@ -68,7 +68,10 @@ export class Coordinator {
     });
   }
 
-  /** A late copy of the revoke must not end the next lease with this id (rule 22, exactly once). */
+  /**
+   * Ends a session and starts the next. Sometimes revokes the lease and reuses its id, to test that a late duplicate of
+   * the revocation does not end the new lease (rule 22, exactly once).
+   */
   #end(session: Session): void {
     if (!this.#deps.random.chance(0.3)) return this.#live();
     session.revoked = true;
@@ -84,9 +87,9 @@ export class Coordinator {
     const sentMs = this.#deps.nowMs();
     this.#write(command, (result) => {
       const renewed = result?.type === "leaseGranted" || result?.type === "leaseRenewed";
-      // A repeated grant returns the remaining TTL, measured from the first grant.
+      // A retried grant does not restart the TTL, so it counts as a renewal only if the full TTL remains.
       const isFull = result?.type !== "leaseGranted" || result.remainingMs === ttlMs;
-      // A renewal that is answered after the revoke may have reached the next lease with this id.
+      // Do not record a renewal that is answered after the revocation: it may have reached a new lease with this id.
       if (renewed && isFull && !session.revoked) this.#deps.journal.renewals.push({ id, ttlMs, sentMs });
       done(renewed);
     });
@@ -135,7 +138,7 @@ export class Coordinator {
         if (result === null && isRepeatable && left > 0) return after(50 * random.next(), () => attempt(left - 1));
         if (result !== null) {
           journal.acknowledged.push({ command: bytes, result, sentMs });
-          // A retried transaction returns its original revision, which can predate the last attempt.
+          // `floor` is from before the first attempt, because a retried transaction returns its original revision.
           if (result.type === "transaction") journal.heard(result.revision, floor, "a transaction");
         }
         done(result);

@@ -78,7 +78,7 @@ export class Tenant {
     return encodeCommand({ type: "put", key, value: utf8(String(this.#unique)), prevRevision: null, retry });
   }
 
-  /** Draws a swap of the member attributes. Most swaps have no effect, because they do not name the next version. */
+  /** A random compare-and-swap of the member attributes. It guesses their version, so most have no effect. */
   #drawAttributes(): Uint8Array {
     const etcdId = String(this.#unique).padStart(16, "0");
     const entries = [{ etcdId, memberId: null, autoPromote: false, peerUrls: [], clientUrls: [] }];

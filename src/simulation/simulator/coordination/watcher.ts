@@ -80,7 +80,7 @@ export class Watcher {
     return true;
   }
 
-  /** After a compaction nobody knows what was missed, so a new watch begins. */
+  /** Starts over with a new watch if a compaction has removed changes that this one had yet to deliver. */
   #ended({ code }: SynodError): void {
     if (code === "SYNOD_ERR_COMPACTED") this.#current = this.#begin();
   }

@@ -20,7 +20,7 @@ type Mishap = keyof typeof MISHAPS;
  */
 export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mishap): Promise<void> {
   const { random } = fleet.world;
-  // Nobody can notice that the only member has gone back in time.
+  // Skip the rollback in a single-member cluster, where no peer could detect it.
   if (mishap === "rollback" && fleet.hosts.length === 1) return;
   const { victim, laggards, witnesses } = drawRoles(fleet);
   const { configurationSlot } = victim.member.membersView();
@@ -49,7 +49,7 @@ export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mi
   if (away.length > 0 && random.chance(0.2)) await giveUp(fleet, cluster, random.pick(away));
   await witnessesReturn();
   await fleet.passSomeTime();
-  // Evidence, fences and alarms must outlast a restart.
+  // Stop some members at random, to test that fences, alarms and the evidence for them survive a restart.
   for (const host of fleet.hosts) if (random.chance(0.2)) await host.end();
 }
 
@@ -67,7 +67,7 @@ function drawRoles({ world: { random }, hosts: witnesses }: Fleet): {
 
 async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mishap: Mishap): Promise<void> {
   const { disk } = victim.computer;
-  // Only a clean stop marks the very end of the log.
+  // Stop cleanly before cutting the WAL short: only a clean stop marks the WAL's end, which reveals the loss.
   await (mishap === "shortLog" ? victim.stop() : victim.end());
   fleet.tell(`${victim.label} ${MISHAPS[mishap]}`);
   if (mishap === "none") return;

@@ -56,7 +56,8 @@ export class Bootstraps {
       if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) fleet.loseDisk(host, "is emptied by hand");
     if (first === null) fleet.current = null;
     else fleet.lost.clear();
-    // No peer remembers a single-member cluster now, so only its flags can keep it from bootstrapping another cluster.
+    // If the first host's flags list only itself, mark it as joining. No peer remembers it now, so nothing else would
+    // keep it from bootstrapping another cluster.
     const initialMember = fleet.hosts[0] as Host;
     if (initialMember.flags.peers.length < fleet.hosts.length)
       initialMember.flags = { ...initialMember.flags, existing: first !== null };
@@ -84,7 +85,7 @@ export class Bootstraps {
     if (parts === undefined) return null;
     const backup = readBackup(parts);
     const known = [backup.facts, ...backup.facts.origin.ancestors].map(({ cluster }) => cluster);
-    // Members of a cluster that the backup does not know would rightly stop the new one.
+    // Kill members of clusters other than the backup's and its ancestors. Their calls would stop the restored cluster.
     for (const host of fleet.hosts) if (!known.includes(host.onDisk?.cluster ?? "")) host.kill();
     const host = fleet.loseDisk(fleet.hosts[0] as Host, "is emptied for a restore");
     const files = new SimulatedDisk();

@@ -33,7 +33,7 @@ export function simulatedCalls(fleet: Surroundings, from: Host, to: string): Pee
   };
 }
 
-/** The real service, except that `add` takes its steps without HTTP. */
+/** The real `MembershipService` of the host `via`, with `add` replaced by a version that needs no HTTP. */
 export function membershipOf(fleet: Surroundings, via: Host): Membership {
   const service = new MembershipService({
     machine: "store",

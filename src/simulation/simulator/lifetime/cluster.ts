@@ -57,7 +57,7 @@ export class LifetimeCluster {
     this.#fleet = fleet;
     this.id = cluster;
     this.name = `cluster ${Number(cluster)}`;
-    // Even an empty state begins with a snapshot at slot 1.
+    // A restored or recovered cluster inherits at least one slot, because even an empty state is a snapshot at slot 1.
     const inheritedSlots = origin.how === "bootstrapped" ? 0 : Math.max(1, origin.ancestors[0]?.slot ?? 0);
     this.#paxos = new SafetyChecker(configuration, DEFAULT_LIMITS, fleet.log, { inheritedSlots });
     const computers = () =>
@@ -86,7 +86,7 @@ export class LifetimeCluster {
     );
   }
 
-  /** Members keep this object for a whole boot, so each call asks whether Paxos is still checked. */
+  /** Forwards members' reports to the safety checker, until `distrustDisks` turns it off. */
   readonly checker: ComputerChecker = {
     recovered: (...report) => this.#paxos?.recovered(...report),
     recorded: (...report) => this.#paxos?.recorded(...report),

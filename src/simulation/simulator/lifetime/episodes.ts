@@ -5,7 +5,7 @@ import type { Fleet } from "./fleet.ts";
 
 const TURMOIL_MS = 30_000;
 const MAX_LOST_DISKS = 6;
-/** A member has reread its files and repaired them after this time. */
+/** Within this time, a member's scrub finds and repairs a corrupt file. */
 const SCRUBBED_MS = 20_000;
 
 /** Power cuts, lost disks, cut links, and calls and saves that are slow or fail. */
@@ -35,7 +35,7 @@ export async function turmoil(fleet: Fleet, lossRate = fleet.world.random.pick([
   await fleet.pass(TURMOIL_MS);
 }
 
-/** The first member starts on an empty disk with its first command, which may list only itself. */
+/** An episode: the first member loses its disk and restarts with its original flags, which may list only itself. */
 export async function initialMemberReturns(fleet: Fleet): Promise<void> {
   const initialMember = fleet.loseDisk(fleet.hosts[0] as Host);
   initialMember.flags = { ...initialMember.flags, existing: false };

@@ -29,7 +29,7 @@ export class Fleet implements Surroundings {
   readonly reached = new Map<string, number>();
   /** The cluster that all hosts should belong to. */
   current: LifetimeCluster | null = null;
-  /** The names that lost their data since the cluster was last whole. */
+  /** The names of the members that lost their data since all hosts were last ready voters. */
   lost = new Set<string>();
   /** Whether calls and saves can be slow or fail. */
   faulty = false;
@@ -101,7 +101,7 @@ export class Fleet implements Surroundings {
     this.log(`== ${line}`);
   }
 
-  /** A request that the cluster may refuse. Nobody waits for it. */
+  /** Lets a request run in the background. The cluster may refuse it, but any other error fails the run. */
   attempt(request: Promise<unknown>): void {
     request.catch((error: unknown) => error instanceof SynodError || this.world.fail(error));
   }
@@ -116,7 +116,7 @@ export class Fleet implements Surroundings {
     return this.pass(random.pick([50, 2_000, 5_000, 15_000]) * random.next());
   }
 
-  /** Gives a name a new, empty directory. An earlier process of that name keeps its links, but gets no more calls. */
+  /** Creates a host with an empty directory. An earlier host of that name keeps its links, but gets no more calls. */
   install(flags: Flags): Host {
     const host = new Host(this.spares.shift() as StoreComputer, flags, this);
     this.#hosts.set(flags.name, host);

@@ -36,7 +36,7 @@ export class Holders {
     this.#visitLater();
   }
 
-  /** `state` is the earlier state from which the cluster begins. */
+  /** Records which locks a restored or recovered cluster inherits with `state`, to check that none expires early. */
   inherit({ id }: LifetimeCluster, state: StoreState): void {
     const locks = this.#held.filter((held) => holds(state, held));
     this.#inherited.set(id, { locks, sinceMs: this.#fleet.world.nowMs });

@@ -52,14 +52,14 @@ const STOP_MS = 10_000;
 export class Host implements ComputerOwner {
   readonly computer: StoreComputer;
   flags: Flags;
-  /** The record that the next start will find. The running process may not know of it. */
+  /** The bootstrap record that the next start will find on disk. The running process may not know of it. */
   onDisk: BootstrapRecord | null = null;
   /** The members that a restored cluster has yet to add. */
   note: RestoreNote | null = null;
   fence: Fence | null = null;
   /** An earlier state of the directory, for a rollback. */
   copy: { readonly files: SimulatedDisk; readonly atMs: number; readonly configurationSlot: number } | null = null;
-  /** Whether the directory says that its member has stopped as a second cluster. */
+  /** Whether the data directory records that its member was fenced for a cluster id mismatch. */
   #wasStopped = false;
   /** The kinds of fence that this disk's faults justify. Any other fence is a `FalseAlarm`. */
   readonly excuses = new Set<FenceKind>();
@@ -164,7 +164,7 @@ export class Host implements ComputerOwner {
     if (!this.computer.running) this.computer.start();
   }
 
-  /** A crash or an error can come before or after the record reaches the disk. */
+  /** Saves a bootstrap record and starts the member. Adds delays, so that a fault can hit before or after the write. */
   async accept(record: BootstrapRecord): Promise<void> {
     const fleet = this.#fleet;
     checkNamed(record, this.self);
@@ -200,7 +200,7 @@ export class Host implements ComputerOwner {
     return this.#callers.filter(({ member }) => this.#firstCallers.includes(member));
   }
 
-  /** Stands in for the dialers of the former peers, at their slowest. */
+  /** Simulates calls from the peers that still dial an earlier member at this host's address. */
   #answerDials(): void {
     const { member } = this.computer;
     for (const caller of this.#callers) {
@@ -259,13 +259,13 @@ export class Host implements ComputerOwner {
     this.kill("has stopped cleanly");
   }
 
-  /** Does nothing unless a member runs. */
+  /** Runs `task` in the member's process. Does nothing unless a member runs. */
   visit(task: (member: StoreMember) => void): void {
     const { member, boot } = this.computer;
     if (member !== null) this.computer.whenAwake(boot, () => task(member));
   }
 
-  /** Never resolves unless the member answers with a result. */
+  /** Submits a command to this host's member. Never resolves unless the member answers with a result. */
   write(command: Command): Promise<Result> {
     return new Promise((resolve) =>
       this.visit((member) =>
@@ -298,7 +298,7 @@ export class Host implements ComputerOwner {
     return read.catch((error: unknown) => (error instanceof SynodError ? null : Promise.reject(error)));
   }
 
-  /** Never resolves if the process ends first. */
+  /** Waits for `ms` of simulated time. Never resolves if the host's process ends first. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.later(resolve)(ms));
   }

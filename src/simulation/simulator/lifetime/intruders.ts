@@ -3,7 +3,7 @@ import { Violation } from "../../scenario/violation.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 
-/** One member has flags that must keep all of them from bootstrapping a cluster. */
+/** Starts one member with flags that conflict with the others', and checks that no cluster is bootstrapped. */
 export async function forbidBootstrap(fleet: Fleet): Promise<void> {
   const { world, hosts } = fleet;
   const odd = world.random.pick(hosts);

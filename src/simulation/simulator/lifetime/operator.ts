@@ -41,7 +41,7 @@ function hasTakenSides({ fence, computer }: Host): boolean {
   return fence === null ? computer.member?.problem === null : fence.kind === "forked";
 }
 
-/** Whether data is left, but perhaps no majority. Then the members may wait for good. */
+/** Whether the members may rightly wait forever: some data is left, but perhaps not on a majority. */
 function mayBeStuck({ lost, hosts, current }: Fleet): boolean {
   // Once the rolled-back member is fenced, both sides of a fork can be without a quorum.
   const isForked = hosts.some(({ alarmed, fence }) => alarmed || fence?.kind === "forked");
@@ -86,7 +86,7 @@ function clearAlarm(fleet: Fleet, { leader }: LifetimeCluster): void {
 
 async function repair(fleet: Fleet, host: Host): Promise<void> {
   const leader = fleet.current?.leader;
-  // Without a leader, a fenced directory may be the best that a recovery can get.
+  // Reset a member only if there is a leader. Without one, even a fenced member's data may be needed for a recovery.
   if (leader !== undefined && (await allowsReset(host, leader))) return fleet.loseDisk(host, "is reset").start();
   if (new RegExp(`Restart it|restart ${host.name}\\.`).test(host.status().waiting ?? "")) host.kill();
   host.start();

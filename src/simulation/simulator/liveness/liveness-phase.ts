@@ -79,10 +79,10 @@ async function buildBacklog({ voters, bounds, checker, log }: LivenessParts, obs
   await writeBacklog(leader, observer, bounds.backlogMs);
   const copies = (checker.acceptBytes - before) / BACKLOG_BYTES;
   const receivers = allMembers(checker.configuration).length - 2;
-  // Half a copy of slack covers headers, probes and the accepts for the follower that is down.
+  // Each value should go to each running peer once. The 0.5 allows for headers, probes and the stopped follower.
   if (copies > receivers + 0.5)
     throw new OutOfBounds(`the leader sent each value ${copies.toFixed(1)} times to ${receivers} peers`);
-  // The others go on serving while the follower catches up.
+  // Expect the other members to keep serving while the stopped follower catches up.
   await observer.settle(bounds.recoveryMs);
   observer.expectServing();
 }
