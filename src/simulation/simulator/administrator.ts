@@ -15,7 +15,7 @@ export interface AdministratorParts {
   readonly computers: readonly Computer[];
   readonly checker: SafetyChecker;
   readonly cluster: string;
-  /** A separate random stream for the second change of `changeTwice`, so that it does not shift a seed's other draws. */
+  /** A separate random stream for the second change of `changeTwice`, so that other draws do not shift. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
