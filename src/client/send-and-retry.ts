@@ -99,7 +99,7 @@ export class Calls {
   readonly events = new Events();
   /** Lets watches use the same connection as the calls. */
   readonly watchHost: WatchHost;
-  /** When the connection or the cluster was last in trouble, on the monotonic clock. */
+  /** The monotonic time of the last disconnect, `TROUBLE` error, or call that went unanswered for long. */
   troubleMs = Number.NEGATIVE_INFINITY;
   readonly #connector: Connector;
   readonly #timeoutMs: number;

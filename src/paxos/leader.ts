@@ -193,7 +193,7 @@ export class Leader {
     return own === undefined || !bytesEqual(own.value, value);
   }
 
-  /** Proposes the changed configuration, or answers the request (rule 16, configuration in the log). */
+  /** Proposes a membership change, unless it is refused or has already been made (rule 16, configuration in the log). */
   change(request: ChangeRequest): void {
     const configuration = this.reconfiguration.evaluate(request, this);
     if (configuration === null) return;

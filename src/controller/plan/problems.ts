@@ -365,8 +365,9 @@ function explainFailure({ observed: { reports, cluster } }: ClusterState, pod: O
 }
 
 /**
- * Uses a fixed message, because the kubelet alternates between messages and each change causes a status write. It omits
- * the pod's name, so that pods with the same message can be reported together.
+ * The status message for an image that cannot be pulled. It is fixed, because the kubelet alternates between messages
+ * and each change causes a status write. It omits the pod's name, so that pods with the same message can be reported
+ * together.
  */
 function missingImage(image: string): string {
   return (

@@ -15,7 +15,7 @@ export interface WatchStyle {
 
 const encodings = new Map<string, WeakMap<ChangeBatch, Buffer>>();
 
-/** The documents of a batch, one for each revision. Each batch is encoded once for all responses. */
+/** Encodes watch changes as one JSON line or server-sent event per revision. Watches of one style share the bytes. */
 export function encodeBatch(batch: ChangeBatch, style: WatchStyle): Buffer {
   const variant = `${style.format} ${style.previous}`;
   const known = encodings.get(variant) ?? new WeakMap<ChangeBatch, Buffer>();

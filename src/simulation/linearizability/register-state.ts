@@ -5,7 +5,10 @@ export const UNNAMED = -1;
 
 /** The state of a register at one point of a linearization, as far as the search knows it. */
 export interface RegisterState {
-  /** The register's mod revision. 0 if absent, UNNAMED if an unseen write created it. */
+  /**
+   * The register's mod revision. 0 if the key is absent. `UNNAMED` if a write with an unknown outcome created the
+   * revision, and no operation mentions it.
+   */
   readonly revision: number;
   /** Lower bound of this key's newest revision. The next write must have a higher one. */
   readonly floor: number;

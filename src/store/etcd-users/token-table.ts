@@ -11,7 +11,7 @@ import { readName } from "./user-change.ts";
 /** A login. The state holds only the token's hash, so a stolen backup cannot be used to log in. */
 export interface Token extends EtcdPrincipal {
   readonly hash: string;
-  /** When the token expires, in milliseconds since 1970. */
+  /** The expiry set at login, in milliseconds since 1970. A use extends the token only in the memory of that member. */
   readonly expiresAtMs: number;
 }
 
