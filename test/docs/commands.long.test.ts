@@ -27,6 +27,7 @@ const BUILT_IN = new Set([
   "secret",
   "configmap",
   "crd",
+  "deployment",
   "statefulset",
   "lease",
   "events",
@@ -37,7 +38,7 @@ const BUILT_IN = new Set([
 
 /** The resource of a kubectl command: the first word after the verb that is neither an option nor its value. */
 const RESOURCE =
-  /kubectl (?:--?[a-z-]+[= ][^\s`]+ )*(?:get|describe|delete|patch|scale|edit|explain|label|wait) (?:-[a-z] [^\s`]+ |--\S+ )*([a-z][a-z.]*)/g;
+  /kubectl (?:--?[a-z-]+[= ][^\s`]+ )*(?:get|describe|delete|patch|scale|edit|explain|label|wait) (?:-[a-z] [^\s`]+ |--[^\s`]+ )*([a-z][a-z.]*)/g;
 
 describe("commands in the documentation", () => {
   it("call the PaxosCluster by a name that no other operator has", () => {
