@@ -70,6 +70,6 @@ export function repeatedWrites(observed: Observed): readonly Reason[] {
       reason: "ObjectConflict",
       message:
         `Something keeps changing ${target} back, so the controller retries with a back-off. ` +
-        'Stop the other writer; "kubectl get -o yaml --show-managed-fields" names it.',
+        'Stop the other writer; "kubectl get KIND NAME -o yaml --show-managed-fields" names it.',
     }));
 }
