@@ -19,7 +19,7 @@ function sampleOf(taker: Option | Argument): string {
 }
 
 /** Options that take names and paths, so no spelling is wrong. All others must refuse a misspelled value. */
-const FREE_FORM = /<(file|directory|archive|text|key|member|password|name\[:password\])>|^--(identity|context) /;
+const FREE_FORM = /<(file|dir|archive|text|key|member|password|name\[:password\])>|^--(identity|context) /;
 
 function leaves(command: Command, path: readonly string[] = []): { path: readonly string[]; command: Command }[] {
   if (command.commands.length === 0) return [{ path, command }];
