@@ -48,6 +48,7 @@ export class Connections {
   readonly #shares = new Shares();
   /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
+  #isClosing = false;
 
   /**
    * `onLimit` is called for each connection that is closed or refused because of the limit. Idle ones do not count,
@@ -100,8 +101,9 @@ export class Connections {
     }
   }
 
-  /** Closes the connections that wait for their next request. */
+  /** Closes the connections that wait for their next request, and from now on each one whose last response ends. */
   closeIdle(): void {
+    this.#isClosing = true;
     this.closeOverdue({ silentMs: Infinity, requestMs: Infinity, idleMs: 0 });
   }
 
@@ -126,6 +128,7 @@ export class Connections {
     entry.newest = null;
     entry.sinceMs = performance.now();
     this.#enter(socket, entry, "idle");
+    if (this.#isClosing) requestSocket.destroySoon();
   }
 
   /** Whether no complete request has arrived on this connection yet. */

@@ -188,13 +188,19 @@ describe("closing", () => {
     await expect(fetch(`${url}/healthz`)).rejects.toThrow();
   });
 
-  it("does not wait for the time limit if all connections have ended", async () => {
-    const { api, url, endpoint } = await startApi({ closeGraceMs: 60_000 });
-    await fetch(`${url}/healthz`);
-    const client = new WebSocket(`ws://${endpoint}/v1/client`);
-    await once(client, "open");
-    await api.close();
-  });
+  it.each(["/healthz", "/v1/events", "/v1/watch"])(
+    "does not wait for the time limit for a reader of %s",
+    async (path) => {
+      const closeGraceMs = 60_000;
+      const { api, url, endpoint } = await startApi({ closeGraceMs });
+      const body = (await fetch(url + path)).text();
+      const client = new WebSocket(`ws://${endpoint}/v1/client`);
+      await once(client, "open");
+      const begunMs = performance.now();
+      await Promise.all([api.close(), body]);
+      expect(performance.now() - begunMs).toBeLessThan(closeGraceMs / 2);
+    },
+  );
 
   it("cuts no connection after the time limit while the member still answers requests", async () => {
     const { api, url, service } = await startApi({ closeGraceMs: 0 });
