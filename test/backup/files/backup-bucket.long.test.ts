@@ -83,7 +83,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     await b.archive("Bs");
     await expect(a.read()).rejects.toThrow("several timelines");
     for (const { cluster } of [b, a]) {
-      expect((await synod(["backup", "choose", bucket().locate(""), "--cluster", cluster])).code).toBe(0);
+      expect((await synod(["backup", "choose", bucket().locate(""), "--cluster", cluster, "--yes"])).code).toBe(0);
       expect((await a.read()).facts.cluster).toBe(cluster);
     }
     await server.upload(prefix + name, Buffer.alloc(bytes));
