@@ -90,7 +90,8 @@ it("stays within five seconds during a large full backup, and the members within
   withArchiving({ nodes: 3, ...REAL_SIZES }, async (site) => {
     const first = site.start();
     await site.roundTrip();
-    for (let key = 0; key < 150; key++) await site.write(MIB, `large/${key}`);
+    // A member with 512 MiB has a quota of 144 MiB.
+    for (let key = 0; key < 130; key++) await site.write(MIB, `large/${key}`);
     await end(first);
     const archiver = site.start(["--retention", "10s"]);
     await archiver.says(/Archiving/);
