@@ -21,6 +21,7 @@ listen etcd
   timeout server 1h
   bind ${front} ssl crt ${pem} alpn h2,http/1.1
   option httpchk GET /readyz
+  http-check send hdr host localhost
   server a ${back} ssl ca-file ${ca} crt ${pem} alpn h2,http/1.1 check check-alpn h2 inter 30s
 `;
   return ["-db", "-f", member.file("haproxy.cfg", config)];
