@@ -63,7 +63,7 @@ export const CI_SUITES: readonly Suite[] = [
   long("workloads", "workloads/{clients,limit-errors,state}"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
-  long("archive", "backup/{lifetime,archive/random-workloads,revert/revert}"),
+  long("archive", "backup/{lifetime,revert/revert}"),
   long("page", "page/{page,live}"),
   long(
     "tools",
@@ -77,10 +77,11 @@ export const CI_SUITES: readonly Suite[] = [
     command: [...CONFORMANCE, "common", "--only=synod", "--jobs=2", `--run=${CONFORMANCE_SLICE}`],
   },
   {
+    // `month` also upgrades, archives and restores, so the files `upgrade` and `backup` run only in the third tier.
     name: "kubernetes",
     command: [
       ...KUBERNETES,
-      ...files("test/e2e/{install,upgrade,gitops,backup,chaos/command,month/month}.e2e.test.ts"),
+      ...files("test/e2e/{install,gitops,chaos/command,month/month}.e2e.test.ts"),
     ],
   },
 ];

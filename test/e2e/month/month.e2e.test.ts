@@ -21,7 +21,6 @@ type Name = keyof typeof PROCEDURES;
 /** The steps without SYNOD_E2E_STEPS. Each failure and each restore is followed by a step that it could block. */
 const SHORT: readonly Name[] = [
   "replace the first claim, and delete another pod",
-  "fail an upgrade of the members",
   "fail an upgrade while a node is drained",
   "upgrade",
   "stop and start",
