@@ -79,10 +79,7 @@ export const CI_SUITES: readonly Suite[] = [
   {
     // `month` also upgrades, archives and restores, so the files `upgrade` and `backup` run only in the third tier.
     name: "kubernetes",
-    command: [
-      ...KUBERNETES,
-      ...files("test/e2e/{install,gitops,chaos/command,month/month}.e2e.test.ts"),
-    ],
+    command: [...KUBERNETES, ...files("test/e2e/{install,gitops,chaos/command,month/month}.e2e.test.ts")],
   },
 ];
 
