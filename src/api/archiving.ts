@@ -49,7 +49,7 @@ export interface ArchiveReport {
   readonly askTime?: boolean;
 }
 
-/** What a member offers to an archiver. Both calls need a quorum, and reject with the errors of a read or a write. */
+/** A member's API for archivers. Both calls need a quorum, and reject with the errors of a read or a write. */
 export interface Archiving {
   readLog(after: Position | null): Promise<LogPage>;
   /**

@@ -36,7 +36,7 @@ export const DEFAULT_RANGE_LIMIT = 100;
  * Kubernetes API server needs at least five minutes.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
-/** How far back an archive can restore. */
+/** The period for which an archive keeps restore points. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;

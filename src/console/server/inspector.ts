@@ -17,7 +17,7 @@ export class Inspector {
     this.#nodes = nodes;
   }
 
-  /** Who the viewer is, and the prefixes that it may read, as byte strings. */
+  /** The viewer's principal, and the prefixes that it may read, as byte strings. */
   async permissions(): Promise<Pick<OwnPermissions, "principal" | "read">> {
     if (this.#permissions === undefined || performance.now() - this.#permissions.atMs > PERMISSIONS_MS)
       this.#permissions = {

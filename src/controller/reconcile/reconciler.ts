@@ -39,7 +39,7 @@ export interface ReconcilerOptions {
   readonly clusterDomain?: string | null;
 }
 
-/** What the reconciler remembers about a cluster between passes. */
+/** The state that the reconciler keeps for a cluster between passes. */
 interface Memory {
   readonly uid: string;
   /**

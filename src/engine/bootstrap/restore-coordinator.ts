@@ -40,7 +40,7 @@ export interface RestoreCoordinatorParts extends Pace {
 
 /**
  * After a restore, an import or a recovery, adds the other listed members to the new one-member cluster (rule 17,
- * learner first). Runs on the member that holds the state. Each round fetches all statuses anew, so the work resumes
+ * learner first). Runs on the member that holds the state. Each round fetches all statuses again, so the work resumes
  * after a restart.
  */
 export class RestoreCoordinator {

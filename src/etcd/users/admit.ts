@@ -4,7 +4,10 @@ import { fail, type Method } from "../method.ts";
 import type { CallContext } from "../call-context.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 
-/** Who may call a method. `named` is `users` plus certificates whose name is no user, as in health checks. */
+/**
+ * The principals that may call a method. `named` is `users` plus certificates whose name is no user, as in health
+ * checks.
+ */
 type Audience = "anyone" | "named" | "users" | "root";
 
 /**

@@ -68,7 +68,10 @@ export interface Recording {
   readonly failure: ScenarioError | null;
   /** The checker's first finding, if the members broke a guarantee. The script plays on, to show the harm. */
   readonly violation: string | null;
-  /** What a broken guarantee did to the customers (see `BoxOffice`), or null. The recording stops at the first harm. */
+  /**
+   * The harm that a broken guarantee did to the customers (see `BoxOffice`), or null. The recording stops at the first
+   * harm.
+   */
   readonly harm: string | null;
 }
 

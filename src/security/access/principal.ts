@@ -1,6 +1,6 @@
 import type { AccessRule } from "./access-file.ts";
 
-/** Who a client has authenticated as, and by which means. */
+/** An authenticated client: its name and its method of authentication. */
 export type Principal =
   | { readonly kind: "anonymous" }
   /** A client on an etcd port that requires a password. The port limits it to the roles of its user. */

@@ -112,7 +112,7 @@ export class Compactor {
     return oldest !== undefined && nowMs - oldest.atMs >= keepMs ? oldest.revision : 0;
   }
 
-  /** The revision before which history has expired, if the last `revisions` revisions are to be kept. */
+  /** The compaction point that keeps the last `revisions` revisions. */
   #beyond(revisions: number): number {
     const atMs = this.#clock.nowMs();
     this.#counted ??= { atMs, revision: 0 };

@@ -101,8 +101,8 @@ export class StateHashCheck {
   #differedAt = 0;
   #divergedTicks = 0;
   /**
-   * What showed that this member's state contradicts one that a majority confirmed: its own replay, or a peer's report.
-   * Null if nothing did.
+   * The evidence that this member's state contradicts one that a majority confirmed: its own replay, or a peer's
+   * report. Null if nothing did.
    */
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";

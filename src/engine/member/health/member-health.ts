@@ -37,8 +37,8 @@ export class MemberHealth {
   readonly #context: Needs;
   readonly #status: Transitions;
   /**
-   * How far the state is behind the cluster's. Measured in `AwakeTime`, so that a pause of the process is not mistaken
-   * for lag.
+   * The lag of this member's state behind the cluster's. Measured in `AwakeTime`, so that a pause of the process is not
+   * mistaken for lag.
    */
   readonly #lag = new Lag();
   /** The peers that this member has a link to. */

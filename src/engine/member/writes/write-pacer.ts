@@ -18,7 +18,7 @@ export interface PacedWrite {
   readonly command: Uint8Array;
   /** The latest estimate of the write's cost; see `ReplicatedState.weigh`. */
   weight: number;
-  /** Who sent the write, for fair sharing; see `flowOf`. It matters only if `weight` is above 0. */
+  /** The write's flow, for fair sharing; see `flowOf`. It matters only if `weight` is above 0. */
   flow: string;
 }
 
