@@ -26,6 +26,8 @@ const COMMAND_EXITS = `\
   125       synod failed before it could run the command
   126, 127  the command cannot be executed, or was not found
   other     the exit code of the command; 128 + N if signal N ended it
+synod itself exits with 2 for wrong usage, and with 1 if it refuses a setting
+or the platform before it connects.
 `;
 
 export const COMMAND_EXIT_HELP = `
