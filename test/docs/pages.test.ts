@@ -1,14 +1,11 @@
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import { ROOT } from "../harness/paths.ts";
+import { REPOSITORY_FILES } from "../support/repository-files.ts";
 
-const IGNORED = new Set(["node_modules", "dist", ".git", ".synod", ".history"]);
-
-function files(pattern: string): string[] {
-  return globSync(pattern, { cwd: ROOT, exclude: (path) => IGNORED.has(path.split("/").at(-1) ?? "") }).sort();
-}
+const pages = REPOSITORY_FILES.map(({ path }) => path).filter((path) => path.endsWith(".md"));
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
@@ -41,8 +38,6 @@ function brokenLinks(path: string): string[] {
 }
 
 describe("documentation", () => {
-  const pages = files("**/*.md");
-
   it("has no broken links", () => {
     const broken = pages.flatMap((path) => brokenLinks(path).map((target) => `${path}: ${target}`));
     expect(broken).toEqual([]);
@@ -60,7 +55,7 @@ describe("documentation", () => {
 });
 
 describe("the kubectl commands of all pages", () => {
-  const blocks = files("**/*.md").flatMap((path) => read(path).match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
+  const blocks = pages.flatMap((path) => read(path).match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
   const having = (pattern: RegExp): string[] => {
     const found = blocks.filter((block) => pattern.test(block));
     expect(found).not.toEqual([]);
