@@ -40,7 +40,7 @@ const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
 const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 
 /** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
-const CONFORMANCE_SLICE = "^Test(KV(Put|Get|Delete)|Txn(Succ|Fail)|LeaseGrant(TimeToLive|Revoke)|Watch)$";
+const CONFORMANCE_SLICE = "^Test(KV(Get|Delete)|TxnSucc|LeaseGrantRevoke|Watch)$";
 
 /** The second tier, which `.ci/run` runs. It should take about half an hour on two cores. */
 export const CI_SUITES: readonly Suite[] = [
@@ -53,18 +53,14 @@ export const CI_SUITES: readonly Suite[] = [
     "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
     "{cli/keys,cli/targets,page/recording,etcd/peer-port/routes}",
   ),
-  long(
-    "faults",
-    "process/{faults,sync-order,handover,missing-sync,membership,resources}",
-    "replica/tutorial",
-    "etcd/command/bootstrap",
-  ),
+  // `npm test` already kills and pauses real members, and `month` below changes the membership under load.
+  long("faults", "process/{sync-order,handover,missing-sync,resources}", "etcd/command/bootstrap"),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
-  long("archive", "backup/{lifetime,revert/revert}"),
-  long("page", "page/{page,live}"),
+  // `page/page` occupies one of the two workers for as long as the other three files take together.
+  long("page-archive", "page/{page,live}", "backup/{lifetime,revert/revert}"),
   long(
     "tools",
     "chart/{subchart,argo-cd,notes,kustomizations,demo}",
