@@ -11,6 +11,8 @@ import { blocksIn, type Terminal } from "./support/terminal.ts";
 const PAGE = "docs/tutorials/kubernetes.md";
 const TEXT = readFileSync(join(ROOT, PAGE), "utf8");
 const BLOCKS = TEXT.match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
+/** The last blocks of the page. They must run in one shell, because they share the variable `tag`. */
+const REBUILD = blocksIn(PAGE, "Run a rebuilt image");
 const ROUNDS = [1, 2];
 /** The commands that run until Ctrl-C, and what the reader waits for. */
 const ENDLESS = [
@@ -75,7 +77,8 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
 
     test.for(ROUNDS)("works as printed, in round %i", async (round) => {
       terminal.standIn("date", `echo ${PREFIX}${round}`);
-      for (const block of BLOCKS) await typeBlock(terminal, block);
+      for (const block of BLOCKS.slice(0, -REBUILD.length)) await typeBlock(terminal, block);
+      await terminal.type(REBUILD.join(""));
       const events = await terminal.type("kubectl events --for synod/synod");
       const [, ...quoted] = /Events\s+say\s+"(.*?)".*?"(.*?)"/s.exec(TEXT) ?? expect.fail("The page quotes no Events.");
       for (const words of quoted) expect(events).toContain(words.replaceAll("\n", " "));
