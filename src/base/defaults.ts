@@ -5,7 +5,7 @@ export const MEMBER_PORT = 7400;
 export const ETCD_PORT = 2379;
 export const ETCD_PEER_PORT = 2380;
 
-/** The size of a PaxosCluster. The chart has its own value. */
+/** The default number of members of a PaxosCluster on Kubernetes. The Helm chart sets its own default. */
 export const DEFAULT_MEMBERS = 3;
 /** The size and the directory of the cluster of `synod dev`. */
 export const DEFAULT_NODES = 5;
@@ -25,7 +25,8 @@ export const DEFAULT_REPLICA_TIMEOUT_MS = 30_000;
 /** How many calls a client sends before it waits for a response. */
 export const DEFAULT_OUTSTANDING = 1024;
 /**
- * The lease TTL of locks, elections and registrations. A renewal may take half of it: two commits with syncs of 1 s.
+ * The default lease TTL of locks, elections and registrations. A renewal may take half of the TTL, which is enough for
+ * two commits even if each disk sync takes 1 s.
  */
 export const DEFAULT_TTL_MS = 10_000;
 /** The keys in one page of a range. */
@@ -38,11 +39,11 @@ export const DEFAULT_RANGE_LIMIT = 100;
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
 /** The period for which an archive keeps restore points. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
-/** The growth of the log between two snapshots. A large state raises it, and a small disk lowers it. */
+/** How much the log grows before a member takes a snapshot. A large state raises this, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /** The size of one file of the WAL. */
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
 export const DEFAULT_EMBEDDED_MEMORY_MIB = 256;
 
-/** How many replaced data directories a volume on Kubernetes keeps. */
+/** How many old data directories a Kubernetes volume keeps after recoveries or restores have replaced them. */
 export const KEPT_DIRECTORIES = 3;

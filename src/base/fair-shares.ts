@@ -53,7 +53,9 @@ export class Shares {
     else this.#amounts.set(flow, amount);
   }
 
-  /** The flow that holds most. The name breaks a tie, because the order of the map differs after a restore. */
+  /**
+   * The flow (client) that holds most of the pool. Ties go by name, because the map's order differs after a restore.
+   */
   get largest(): string {
     let [name, most] = ["", 0];
     for (const [flow, amount] of this.#amounts)

@@ -40,7 +40,7 @@ export function isRefusingLimit(name: string): name is RefusingLimit {
   return Object.hasOwn(ADVICE, name);
 }
 
-/** Each limit has the name of its row in docs/reference/limits.md, so that a search for the message finds it. */
+/** Each limit's name in error messages. It matches a row in docs/reference/limits.md, so that users can look it up. */
 const ROWS = {
   ...LIMITS,
   connections: { what: "Connections to one member" },

@@ -46,11 +46,13 @@ export class ClusterChoice {
   }
 
   /**
-   * Whether to use a member that has accepted the handshake. While another cluster serves, the member must be ready.
-   * Otherwise the last member of a lost cluster would keep its clients forever.
+   * Whether the client should use a member that has accepted its handshake. If the client has recently met a ready
+   * member of another cluster, this member must be ready too. Otherwise the last survivor of a lost cluster would keep
+   * its clients from ever moving to the restored cluster.
    */
   takes({ cluster, isReady }: Greeting): boolean {
-    // Refuse members of other clusters, and those without one: an idle client would not learn which cluster they join.
+    // Refuse a member of another cluster. Also refuse one that has no cluster yet, because an idle client would not
+    // learn which cluster that member joins later.
     if (this.#id !== null && cluster !== this.#id) return false;
     const hasOffer = this.#offers !== null && this.#attempts - this.#offers.last < this.#endpoints + EXTRA_ATTEMPTS;
     if (hasOffer && !isReady) return false;

@@ -27,7 +27,7 @@ export class ConcurrencyLimiter {
       signal.throwIfAborted();
       return await task();
     } finally {
-      // The next task takes over this one's place among the running tasks.
+      // Start the next waiting task in place of the finished one, so `running` drops only if none waits.
       const [next] = queue.waiting;
       if (next !== undefined) next();
       else if (--queue.running === 0) this.#queues.delete(name);

@@ -41,8 +41,8 @@ export const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
  */
 export const PROBES_PER_PING = 5;
 /**
- * The map of pending requests is copied now and then, to spare the garbage collector (see `LinkedQueue`). Between two
- * copies come as many requests as the map holds, plus this number, so a copy costs each request little.
+ * The map of pending requests is replaced by a copy after this many requests plus the map's size, which keeps the cost
+ * per request low. Copying lets V8 collect the map's old hash tables cheaply (see `LinkedQueue`).
  */
 const REQUESTS_PER_COPY = 64;
 const MAX_ID = 0xffffffff;

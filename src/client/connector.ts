@@ -124,7 +124,8 @@ export class Connector {
   }
 
   #connect(): void {
-    // An idle client makes one attempt at a time, because attempts that always overlap would keep the process alive.
+    // Postpone a parallel connection attempt while no call or watch is open. Attempts that always overlap would keep an
+    // idle process from exiting.
     if (this.#opening.size > 0 && !this.#owner.isNeeded()) {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
       return;

@@ -6,7 +6,7 @@ import { inCallSpan } from "./tracing.ts";
 import { keyText } from "./values/key-text.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 
-/** The errors that already have their key and stack. An outer call, such as `withLock`, passes them on unchanged. */
+/** The errors to which `trace` has added a key and a stack. An outer call, such as `withLock`, leaves them alone. */
 const traced = new WeakSet<SynodError>();
 
 /** Where a call came from. */
@@ -35,7 +35,7 @@ export function trace(error: unknown, subject: unknown, from: Origin | null = nu
   return copy;
 }
 
-/** The key, the prefix or the start that an unchecked argument names. */
+/** The key, prefix or range start in a call's unvalidated argument, as text for an error or a span. */
 function keyIn(subject: unknown): string | undefined {
   const { key, prefix, start } = (subject ?? {}) as Record<string, unknown>;
   const name = key ?? prefix ?? start ?? subject;

@@ -134,8 +134,8 @@ export class Operation {
     if (work.op === "status") return connection.status(ended);
     if (work.op === "read") return connection.read(work.query, work.consistency, ended);
     if (this.#command === null) this.#encode(NO_RETRY);
-    // After "busy", send a fresh retry token. It acknowledges more results, which frees this client's share of the
-    // results that the cluster remembers.
+    // After `SYNOD_ERR_BUSY`, encode the write again with the session's latest acknowledgement. The cluster can then
+    // drop results that it keeps to de-duplicate this client's retries, which makes room for the write.
     else if (this.#session !== null && this.#lastError?.code === "SYNOD_ERR_BUSY")
       this.#encode(this.#session.tokenOf(this.#sequence));
     connection.write(this.#command as Uint8Array, ended);

@@ -236,7 +236,7 @@ const MAX_PARTITION_BYTES = 200;
 export const partitions = setOf(shortText(MAX_PARTITION_BYTES), MAX_PARTITIONS);
 
 const date = matching<Date>("a valid Date", (value) => Number.isFinite((value as Partial<Date> | null)?.getTime?.()));
-/** An `everyMs` below 1,000 was probably meant as seconds. Every replica would then run every tick. */
+/** Checks `everyMs`. Below 1,000 it was probably meant as seconds, and every replica would run every tick. */
 const period = integerFrom(1_000);
 export const tick = object<TickOptions>(
   { ...ELECTION, everyMs: period, at: optional(date), catchUp: optional(boolean) },

@@ -13,7 +13,10 @@ export function visible(range: KeyRange, { ownKeys }: OwnKeysOption): DataRange 
   return ownKeys === true || isOneKey(range) ? range : { start: range.start, end: range.end, dataOnly: true };
 }
 
-/** Returns the key. Throws `SYNOD_ERR_BAD_REQUEST` if ranges would leave it out, unless the caller means that. */
+/**
+ * Returns a key that the caller wants to write. Without the option `ownKeys`, throws `SYNOD_ERR_BAD_REQUEST` if it
+ * looks like one of synod's internal keys, because lists and watches would hide it.
+ */
 export function writable(key: Uint8Array, { ownKeys }: OwnKeysOption = {}): Uint8Array {
   if (ownKeys === true || !isOwnKey(key)) return key;
   throw badRequest(

@@ -19,9 +19,9 @@ export interface Scope<Value> {
   readonly guards: readonly LockGuard[];
   /** For a client that was passed to a function under a lock: the enclosing lock holders, the outermost first. */
   readonly holders: readonly Holder[];
-  /** Aborted when a drain begins. It ends the client's campaigns, and asks the functions of its locks to stop. */
+  /** Aborted when a graceful stop begins, as in `close`. Ends campaigns, and asks functions under locks to stop. */
   readonly ended: AbortSignal;
-  /** Aborted when the drain is over too, or a lock is lost. It ends the client's mirrors, and aborts its ticks. */
+  /** Aborted when a graceful stop is over, or an enclosing lock is lost. Ends mirrors and `oncePerTick` jobs. */
   readonly over: AbortSignal;
 }
 

@@ -49,8 +49,8 @@ const BURST_PAUSE_MS = 50;
 const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
 /**
- * Renewals and releases of leases skip the queue and have their own limit, because a burst of calls must not cost
- * locks.
+ * Whether this is a lease renewal or revocation that skips the client's queue and has a limit of its own. Otherwise a
+ * burst of other calls could delay a renewal until a lock is lost.
  */
 function isReserved(work: Work): boolean {
   return work.op === "write" && work.isIdempotent === true;
@@ -113,7 +113,10 @@ export class Calls {
   readonly #operations = new LinkedQueue<Operation>();
   /** Operations to send as soon as there is a connection. */
   readonly #urgent = new LinkedQueue<Operation>();
-  /** Operations that pause before a retry. They still count as outstanding, or queued calls would undo the back-off. */
+  /**
+   * Operations that back off before a retry. They count toward `maxOutstanding`, because otherwise queued calls would
+   * take their places and the load would not drop.
+   */
   readonly #pausing = new Set<Operation>();
   /** Operations that wait for room on the connection. */
   readonly #waiting = new LinkedQueue<Operation>();

@@ -9,8 +9,8 @@ import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
  */
 const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMITS.totalSteps.value;
 /**
- * The results and steps that a client may leave unacknowledged when it stops writing. Even if all of the cluster's
- * sessions leave this many, they stay within one client's share of `LIMITS.sessionResults`.
+ * The most write results and transaction steps that an idle client leaves unacknowledged, and so in the cluster's
+ * memory. Even if all sessions leave this many, they stay within one client's share of `LIMITS.sessionResults`.
  */
 const MAX_IDLE_RESULTS = 16;
 

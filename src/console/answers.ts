@@ -16,7 +16,7 @@ export interface Answers {
 }
 
 export interface Freshness {
-  /** No quorum confirmed the answer. It is one member's copy. */
+  /** Whether the data may be out of date, because it comes from one member and no quorum has confirmed it. */
   readonly isStale: boolean;
 }
 
@@ -38,7 +38,7 @@ export interface Cluster {
   /** Null unless a leader is ready. */
   readonly leader: string | null;
   readonly members: readonly Member[];
-  /** The newest comes first. */
+  /** The cluster's recent leader elections, newest first. */
   readonly elections: readonly Election[];
 }
 
@@ -58,7 +58,7 @@ export interface Election {
   readonly ballot: string;
   readonly winner: string;
   readonly timeMs: number;
-  /** Why the election began. Null unless the winner reported it; `timeMs` is then when a member first followed it. */
+  /** Why the election began. Null without the winner's report: `timeMs` is then when a member first saw it lead. */
   readonly reason: string | null;
 }
 
@@ -86,7 +86,7 @@ export interface Version {
 }
 
 export interface Versions {
-  /** The newest comes first. */
+  /** The versions of one key, newest first. */
   readonly versions: readonly Version[];
   /** Why the list goes back no further. */
   readonly end: "created" | "compacted" | "limit";
@@ -154,15 +154,15 @@ export interface LeaseKeys {
 export interface Size {
   readonly keys: number;
   readonly bytes: number;
-  /** The bytes are projected from the first keys. */
+  /** Whether `bytes` is extrapolated from the first keys of the prefix, instead of measured for all of them. */
   readonly isEstimate: boolean;
 }
 
 export interface Space {
   readonly folders: readonly (Size & { readonly name: string })[];
-  /** The keys in none of the folders. */
+  /** The size of the keys that lie directly under the prefix, outside all of `folders`. */
   readonly others: Size;
-  /** The number of keys that the request did not reach. */
+  /** The number of keys that these sizes leave out, because the scan stopped early to spare the cluster. */
   readonly unread: number;
 }
 

@@ -8,7 +8,7 @@ const REFRESH_MS = 1_000;
 /** The longest pause between two reads of a view, so that the view recovers soon after a timeout. */
 const LONGEST_PAUSE_MS = 5_000;
 
-/** The viewer may not see this, or no longer. */
+/** The server answered 401 or 403. Unlike other errors, this one also removes the last answer from the screen. */
 class Denied extends Error {}
 
 export interface Polled<T> {

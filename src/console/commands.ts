@@ -15,7 +15,10 @@ function argumentsFor(key: string): string[] | null {
   return text.startsWith("-") ? ["--", text] : [text];
 }
 
-/** Both commands fail if the key has changed since the viewer saw it. The new value keeps the lease. */
+/**
+ * Builds the shell commands that overwrite and delete a key, for the user to copy. Both fail if the key has changed
+ * since `modRevision`. The put keeps the key's lease.
+ */
 export function keyCommands(
   synod: string,
   key: string,
@@ -43,7 +46,7 @@ export function revokeCommand(synod: string, lease: string): string {
   return `${synod} lease revoke ${shellLine([lease])}`;
 }
 
-/** The command that reads all keys of a prefix, where the console stops early. */
+/** The CLI command that scans a whole prefix. The console offers it because its own scans stop early. */
 export function scanCommand(synod: string, command: "usage" | "locks", prefix: string): string | null {
   const name = prefix === "" ? [] : argumentsFor(prefix);
   return name && `${synod} ${shellLine([command, ...name])}`;

@@ -6,7 +6,7 @@ export type Levels = ReadonlyMap<string, Level>;
 export interface TreeRow {
   readonly parent: string;
   readonly depth: number;
-  /** Null stands for the children that are not read yet. */
+  /** The key or folder in this row. Null in the placeholder row for children that have not been read yet. */
   readonly child: Child | null;
   /** The previous sibling's name. A refresh reads from there, so that it finds keys inserted before this row. */
   readonly previous: string;
@@ -14,7 +14,7 @@ export interface TreeRow {
 
 export const UNREAD: Level = { children: [], more: true, keys: 0 };
 
-/** Replaces the children that `part` covers. It was read from the name `from`. */
+/** Merges `part`, a fresh page of a folder's children from the name `from` on, into the children already known. */
 export function merge(known: Level, from: string, part: Level): Level {
   const last = part.children.at(-1)?.name ?? from;
   const after = part.more ? known.children.filter(({ name }) => name > last) : [];
@@ -34,7 +34,7 @@ export function rowsOf(levels: Levels, parent: string, depth = 0): TreeRow[] {
   });
 }
 
-/** For each folder with one of these rows, the name from which to read it. */
+/** The reads that refresh these rows of the key tree: for each folder, the name of the child to start at. */
 export function readsFor(levels: Levels, rows: readonly TreeRow[]): Map<string, string> {
   const reads = new Map<string, string>();
   for (const { parent, previous, child } of rows) {

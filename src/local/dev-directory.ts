@@ -25,7 +25,7 @@ export interface DevNode {
   readonly etcdPort?: number;
 }
 
-/** The manager's small files. The settings are deleted last, because without them `--fresh` deletes nothing. */
+/** The settings of `synod dev`. `--fresh` deletes this file last, because it clears no directory that lacks it. */
 const SETTINGS_FILE = "dev.json";
 const MANAGER_FILES = ["cluster.json", "peers.json", SETTINGS_FILE];
 /** The subdirectory that holds the key. The next cluster reuses it, even with `--fresh`. */
@@ -211,7 +211,7 @@ function deleteMemberFiles(directory: string): void {
 }
 
 interface MemberFiles {
-  /** Relative to the data directory, as are `directories`. */
+  /** The paths of a member's files. Like `directories`, they are relative to its data directory. */
   readonly files: string[];
   /** The data directory itself comes first, and each directory before the ones that it contains. */
   readonly directories: string[];
@@ -229,7 +229,7 @@ function listMemberFiles(directory: string): MemberFiles {
   return found;
 }
 
-/** A data directory that is a symlink or the root of a volume is left in place. */
+/** Removes a directory if it is empty. A symlink or the root of a volume is left in place. */
 function removeIfEmpty(directory: string): void {
   try {
     rmdirSync(directory);

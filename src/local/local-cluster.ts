@@ -35,8 +35,8 @@ export interface LocalClusterOptions extends NodeProcessesOptions {
 }
 
 /**
- * A cluster that its directory keeps between runs. Locks that directory, gives the nodes their names, ports and key,
- * and adds and removes members.
+ * The cluster of `synod dev`, whose data stays in a directory between runs. Locks that directory, gives the nodes their
+ * names, ports and cluster key, and adds and removes members.
  */
 export class LocalCluster extends NodeProcesses {
   readonly #options: LocalClusterOptions;
@@ -177,7 +177,7 @@ export class LocalCluster extends NodeProcesses {
         this.#deleteNode(name);
         throw error;
       }
-      // Repeating this call would add yet another node, so the error must not be retryable.
+      // Report a failed join with a code that is not retryable, because repeating `add` would start yet another node.
       return this.#join(name, "SYNOD_ERR_OUTCOME_UNKNOWN");
     });
   }
@@ -218,7 +218,7 @@ export class LocalCluster extends NodeProcesses {
       await joinCluster(this.#taskFor(name));
     } catch (error) {
       if (!(error instanceof SynodError)) throw error;
-      // The node may already be a learner, so the error code must not claim that nothing was changed.
+      // Replace a retryable code, which would claim that nothing has changed: the node may already be a learner.
       const code = error.kind.retryable ? unknown : error.code;
       const next = `To complete it: \`synod dev add ${name}\`. To undo it: \`synod dev remove ${name}\`.`;
       throw new SynodError(

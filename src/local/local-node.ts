@@ -1,6 +1,6 @@
 import type { NodeState } from "./child-node.ts";
 
-/** A node as the manager lists it. */
+/** One node of a local cluster: its process, addresses and state. */
 export interface LocalNode {
   readonly name: string;
   /** Null if no process is running. */

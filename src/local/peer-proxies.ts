@@ -30,7 +30,8 @@ export class PeerProxies {
 
   async #link(name: string): Promise<void> {
     const own: Record<string, string> = {};
-    // The loop also reaches the nodes that are added while it waits, so nodes may start at the same time.
+    // Start a proxy to and from each other node. A map's iterator also visits the entries added during an `await`, so
+    // nodes that start at the same time are linked too.
     for (const [other, theirs] of this.#addresses) {
       own[other] = await this.#proxy(name, other);
       theirs[name] = await this.#proxy(other, name);

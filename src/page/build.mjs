@@ -39,7 +39,7 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
   return output[0];
 }
 
-/** Keeps all names, so that a runner with a disabled rule differs from the real one in only a few places. */
+/** Minifier options that keep all names, so that a build with one Paxos rule disabled can ship as a small diff. */
 const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace: true } };
 
 /** Compiles the runner, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
@@ -61,7 +61,7 @@ async function compileRunners(missions) {
   return { code, variants, moduleIds };
 }
 
-/** See `RunnerCode` in `load-runner.ts` for the format. */
+/** The diff from `base` to `other`: the lengths of their common start and end, and the code of `other` in between. */
 function difference(base, other) {
   if (base === other) throw new Error("The planted bug of a mission has changed no code.");
   let from = 0;
@@ -129,7 +129,7 @@ await write("page.html", {
   entry: "app/main.tsx",
 });
 
-// The last part of reveal.js's style prints the slides as running text. `talk.css` prints them as they look.
+// Drop the print styles of reveal.js, which print slides as running text. `talk.css` prints them as they look.
 const [reveal] = readFileSync(join(ROOT, "node_modules/reveal.js/dist/reveal.css"), "utf8").split("@media print");
 const talkStyles = ["src/page/talk/talk.css", "docs/talk/pictures/looks.css"].map((file) =>
   readFileSync(join(ROOT, file), "utf8"),

@@ -1,4 +1,4 @@
-/** Most strings are short ASCII. Copying them character by character is several times faster than an encoder. */
+/** The highest ASCII code. Short ASCII strings are copied in a loop, which is several times faster than an encoder. */
 const LAST_ASCII = 0x7f;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });

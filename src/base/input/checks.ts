@@ -133,7 +133,7 @@ export function listOf<T>(check: Check<T>, maxLength = Infinity): Check<T[]> {
     if (!Array.isArray(value)) throw wrong(path, "must be a list");
     if (value.length > maxLength) throw wrong(path, `must be a list of at most ${maxLength} items`);
     const items: T[] = [];
-    // `map` would skip the holes of a sparse array.
+    // Loop by index, because `map` would leave the holes of a sparse array unchecked.
     for (let index = 0; index < value.length; index++) items.push(check(value[index], `${path}[${index}]`));
     return items;
   });
@@ -205,8 +205,8 @@ export function theOneField<const Name extends string>(value: object, names: rea
 }
 
 /**
- * Throws if a method got more than its `count` arguments, because a guard in one of them would be dropped. It allows
- * `undefined`, and the index and the list that `map` passes along.
+ * Throws if a method got more than `count` arguments, because a write's condition in an extra argument would be
+ * silently ignored. Allows `undefined`, and the index and array that `Array.map` passes to its callback.
  */
 export function refuseSurplus(given: IArguments, count: number): void {
   if (given.length <= count || (given.length === 3 && typeof given[1] === "number" && Array.isArray(given[2]))) return;

@@ -1,6 +1,6 @@
 /**
- * A JSON Schema. A check may stand wherever a schema may. The OpenAPI document lists a schema with a `title` only once,
- * under that name.
+ * A JSON Schema. A nested schema may be given as a `Check` (see checks.ts). The OpenAPI document lists a schema with a
+ * `title` only once, under that name.
  */
 export type Schema = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,10 @@ import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
 import { PACKAGE_ROOT } from "./package-root.ts";
 
-/** Without a sync of the data directory, a power failure could undo writes that the member has acknowledged. */
+/**
+ * The error message for starting a member on Windows. Without a sync of the data directory, a power failure could undo
+ * acknowledged writes.
+ */
 export const NO_MEMBERS = "Members do not run on Windows itself, because Node.js cannot sync a directory there.";
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` on Windows, with `reason` and what to do instead. */

@@ -18,7 +18,7 @@ function withSource(trace: string, frame: NodeJS.CallSite): string {
   if (!file || dirname(file) !== BUNDLE || line === null || column === null) return trace;
   try {
     const entry = mapOf(file).findEntry(line - 1, column - 1);
-    // The bundler's own lines have no source.
+    // Leave the stack frame unchanged if the bundler generated its line, which then has no source file.
     if (!("originalSource" in entry) || entry.generatedLine !== line - 1) return trace;
     const source = `${join(BUNDLE, entry.originalSource)}:${entry.originalLine + 1}`;
     return trace.replace(`${file}:${line}:${column}`, () => source);

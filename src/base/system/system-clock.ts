@@ -3,8 +3,8 @@ import timers from "node:timers";
 import type { Clock, EventLoop } from "../time/clock.ts";
 
 /**
- * Members and leases live in real time, so the fake timers of a user's tests must not reach this clock. Jest and Vitest
- * replace the globals, and by default leave `node:timers` alone.
+ * Take the timers from `node:timers`, so that members and leases keep real time when a user's tests fake timers. Jest
+ * and Vitest replace the globals, and by default leave that module alone.
  */
 const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 /**
@@ -51,7 +51,7 @@ export function keepProcessAlive(): () => void {
   return startTimer(Infinity, () => {});
 }
 
-/** Runs `task` as a microtask. Jest's fake timers replace `queueMicrotask`, but no promise. */
+/** Runs `task` as a microtask. Uses a promise, because Jest's fake timers replace `queueMicrotask`. */
 export function soon(task: () => void): void {
   void Promise.resolve().then(task);
 }

@@ -32,7 +32,7 @@ export function count(number: number, noun: string): string {
 
 /** Quotes a word for a shell, if it needs that. Control characters become escapes that bash and zsh understand. */
 export function shellWord(word: string): string {
-  // zsh expands a word that begins with "=".
+  // A plain word needs no quotes, unless it begins with "=", which zsh would expand.
   if (/^(?!=)[\w./:@,=-]+$/.test(word)) return word;
   if (printable(word) === word) return `'${word.replaceAll("'", "'\\''")}'`;
   const escape = (character: string): string => Buffer.from(character).toString("hex").replace(/../g, "\\x$&");

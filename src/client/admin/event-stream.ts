@@ -15,7 +15,7 @@ export interface StreamEvent {
 
 /** Limit on the length of an event. synod's events are far shorter. */
 const MAX_PENDING_CHARS = 128 * 1024;
-/** A reader with a limited rate pauses after this many bytes. */
+/** With the rate limit `bytesPerMs`, `followStream` pauses each time it has read this many bytes. */
 const BURST_BYTES = 64 * 1024;
 /** The timeout for opening the connection, which takes three round trips and no disk sync. */
 const DIAL_MS = 10_000;

@@ -27,7 +27,7 @@ export interface AcquireOptions extends Omit<LockOptions, "lease"> {
 export interface Place {
   readonly lease: KeptLease;
   readonly contender: Contender;
-  /** Whether the lease belongs to the caller, and so is kept when the place is given up. */
+  /** Whether the caller supplied the lease. Such a lease is not revoked when the lock is released. */
   readonly shared: boolean;
 }
 
@@ -86,8 +86,8 @@ export async function giveUp(context: LeaseContext, place: Place): Promise<void>
 }
 
 /**
- * Ends a lease whose grant has an unknown outcome. The first revocation usually does it, but could overtake the grant
- * and leave the lock taken for its TTL. So a second one follows once the grant can no longer be executed.
+ * Revokes the lease of an abandoned attempt to take a lock, whose grant may still be in flight. A revocation could
+ * overtake that grant and leave the lock taken for its TTL, so a second one follows once the grant cannot execute.
  */
 async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place): Promise<void> {
   lease.lose("The wait for the lock has ended.");
@@ -177,7 +177,10 @@ class Wait {
   readonly isNone: boolean;
   readonly #over: EitherSignal;
   readonly #cancelTimeout: () => void;
-  /** An error is created only when it is needed: capturing its stack trace takes longer than acquiring a free lock. */
+  /**
+   * The error to throw if the wait for the lock times out. Often only a code, because creating an error with its stack
+   * trace takes longer than acquiring a free lock.
+   */
   #failure: SynodError | ErrorCode = "SYNOD_ERR_TIMEOUT";
 
   constructor({ client, clock, closed, onRetry }: LeaseContext, { waitMs, signal }: AcquireOptions) {

@@ -24,7 +24,7 @@ const CONCURRENT_JOINS = 128;
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
   readonly lifeCycles: LifeCycleTracker;
-  /** For each job, a listener for each open `oncePerTick` call. A new call passes its tick's time to all of them. */
+  /** The listeners of open `oncePerTick` calls, by job. A new call sends them its time, so older ticks become stale. */
   readonly ticks = new Map<string, Set<(at: number) => void>>();
   readonly #context: LeaseContext;
 

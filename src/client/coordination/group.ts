@@ -23,8 +23,8 @@ export class Group {
   readonly #signal: AbortSignal;
   #offer: Offer;
   /**
-   * The workers whose keys had `stayed` set (in the group for one TTL) at the last assignment. Our own key can differ
-   * from `#offer`, because a write can fail, or be overtaken by an older one.
+   * The workers that had been in the group for one TTL (`stayed`) at the last assignment of partitions. `#offer` cannot
+   * tell whether we were among them, because the write of our key can fail, or be overtaken by an older one.
    */
   #stayers: readonly LeaseId[] = [];
 
@@ -94,7 +94,8 @@ export class Group {
 
   async #sharesAt(revision: number): Promise<Map<LeaseId, string[]>> {
     const [workers, locks] = await Promise.all([this.#read("worker", revision), this.#read("partition", revision)]);
-    // A partition whose lock has a waiter counts as unowned: it is moving anyway, so reassigning it costs nothing.
+    // Map each partition to its owner's lease. One whose lock has a waiter gets null: it is changing owners anyway, so
+    // reassigning it costs nothing.
     const owners = new Map<string, LeaseId | null>();
     for (const { id, lease } of locks) owners.set(id, owners.has(id) ? null : lease);
     const candidates = workers

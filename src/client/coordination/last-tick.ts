@@ -17,8 +17,8 @@ export interface Attempt {
 }
 
 /**
- * The outcomes of a run. All have seven letters, so that a quota with room for the record of a run's start also has
- * room for that of its end.
+ * The outcomes of a scheduled job's run. All have seven letters, so that replacing "unknown" with the final outcome
+ * never grows the stored record beyond a quota.
  */
 const OUTCOMES = ["unknown", "success", "failure"] as const;
 
@@ -34,7 +34,7 @@ export interface TickRecord extends Attempt {
 /** The times of the first and the last of some ticks that follow each other. */
 type Series = readonly [first: number, last: number];
 
-/** How long a caller that must end still tries to record a finished run. Kubernetes gives a pod 30 s. */
+/** How long to wait for a finished job's outcome to be stored. Less than the 30 s that a pod gets to shut down. */
 export const RECORD_MS = 20_000;
 /**
  * How many series a record keeps. Beyond that, the oldest two are joined, and the ticks between them count as begun.
@@ -132,8 +132,8 @@ export class LastTick {
   }
 
   /**
-   * Records the outcome that `run` could not, unless the tick has one or another tick has begun. Waits out any outage.
-   * It needs no lock, because another process could get that first and repeat the job.
+   * Stores a job's outcome after `run` has failed to, unless the tick has an outcome or another tick has begun. Waits
+   * out any outage. Does not retake the job's lock, because another process could get it first and repeat the job.
    */
   async saveLate(signal: AbortSignal): Promise<void> {
     const { raw, task, coordination } = this.#scope;

@@ -4,7 +4,7 @@ import { onAbort, untilAborted } from "../../base/time/abort-signals.ts";
 
 /** A drain that takes this long gets a warning, well before Kubernetes kills the pod (after 30 s by default). */
 export const SLOW_DRAIN_MS = 10_000;
-/** The longest time between two reminders. */
+/** The longest interval between repeats of a warning, such as that a function under a lock is still running. */
 const REMIND_MS = 60_000;
 
 /** The parts of a `LockedTask` that the rest of a client uses. */
@@ -70,7 +70,8 @@ export class LifeCycleTracker {
   }
 
   started(task: Holder): void {
-    // Refuse a task after the drain. A nested lock can be acquired just after its outer function has returned.
+    // Refuse to start a function under a lock once the closing client has stopped waiting for such functions. That
+    // happens if a nested lock is acquired just after its outer function has returned.
     this.#drained.signal.throwIfAborted();
     this.#running.add(task);
   }

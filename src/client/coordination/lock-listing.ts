@@ -26,8 +26,8 @@ export interface Queue<T> {
 }
 
 /**
- * The queues among `items`, sorted by name. `isCovered` says whether `items` has all keys of a prefix. If it lacked the
- * holder, a waiter would seem to hold the lock.
+ * Groups lock keys into one queue per lock, sorted by name. Skips a lock unless `isCovered` confirms that `items` has
+ * all keys of its prefix, because without the holder's key a waiter would seem to hold the lock.
  */
 export function queuesIn<T extends Leased>(items: readonly T[], isCovered: (prefix: string) => boolean): Queue<T>[] {
   const queues = [...Map.groupBy(items, ({ key, lease }) => lockNameOf(key, lease))].flatMap(([lock, contenders]) =>

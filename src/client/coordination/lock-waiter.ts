@@ -12,7 +12,7 @@ import { ownKey } from "../own-keys.ts";
 import { noOtherSemaphore, otherLimit, queueName } from "./semaphore-limit.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
-/** A read of a few keys in a lock's queue. It is part of the transaction that joins, and usually saves a request. */
+/** Reads a few keys of a lock's queue in the transaction that creates our key, which usually saves a request. */
 const SHORT_QUEUE = { type: "range", revision: 0, limit: 8, only: "keys", leasedOnly: true } as const;
 
 export interface ContenderOptions {
@@ -126,8 +126,8 @@ export class Contender {
   }
 
   /**
-   * Deletes the key. On a shared lease, the next contender can have the same key, which a delayed duplicate of this
-   * request must not delete.
+   * Leaves the lock's queue by deleting our key. The delete requires our create revision, because the next contender on
+   * a shared lease can reuse the key, and a delayed duplicate of this request must not delete that one.
    */
   async leave(): Promise<void> {
     await this.#findEarlierAttempt({});

@@ -10,7 +10,7 @@ import { queueName } from "./semaphore-limit.ts";
 import { readQueue } from "./queue.ts";
 import { inHeldLockSpan } from "../tracing.ts";
 
-/** The scope of a function under a lock. It is fenced by that lock, and ends when the function must stop. */
+/** The client state for a function that runs under a lock. Its writes succeed only while that lock is held. */
 export type HeldScope<V> = Scope<V> & { readonly task: LockedTask };
 
 export type Work<V, T> = (lock: Lock, scope: HeldScope<V>) => T | Promise<T>;
@@ -52,7 +52,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   readonly #scope: Scope<V>;
   readonly #options: AcquireOptions;
   readonly #mayFinish: boolean;
-  /** Once aborted, the locked function no longer starts. The drain of an outer lock does not abort it. */
+  /** Aborted to end the wait for the lock. If an enclosing lock's function is only asked to stop, the wait goes on. */
   readonly #canceled: EitherSignal;
   #lock: Lock | null = null;
   #startMs = 0;
@@ -95,8 +95,8 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   }
 
   /**
-   * Sets `interruption` after the function has failed. The error cannot tell of a loss or an outage, because programs
-   * wrap errors and set their own time limits.
+   * Finds out whether the function under the lock failed because of a stop, a lost lock or an outage, and sets
+   * `interruption`. The thrown error alone cannot tell, because programs wrap errors and set their own time limits.
    */
   async #examine(thrown: unknown): Promise<void> {
     const lock = this.#lock as Lock;

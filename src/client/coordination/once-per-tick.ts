@@ -156,8 +156,8 @@ class Tick<V> {
   /** Whether the tick must be tried again after this error of its job. */
   async #isInterruption(error: unknown, { ended, task }: HeldScope<V>): Promise<boolean> {
     await task.checkAfterRefusal(error);
-    // During `close`, the outer client refuses new locks. A job that fails for that reason counts as interrupted, so
-    // that a deployment does not lose a tick.
+    // Count the job as interrupted if it was told to stop, or if the closing client refused it a new lock. The tick is
+    // then tried again, so a rolling deployment does not lose it.
     if (ended.aborted || hasCause(error, (each) => task.isReasonToStop(each))) return true;
     const isRetryable = hasCause(error, (each) => each instanceof SynodError && each.retryable);
     if (isRetryable) task.interruption ??= "trouble";

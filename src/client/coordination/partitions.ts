@@ -47,7 +47,8 @@ export class PartitionWorker<V> {
   /** Joins the group, and again after each loss. Settles when it has left and all its functions have returned. */
   async share(partitions: readonly string[]): Promise<void> {
     const offer = { value: this.#options.value, partitions: [...partitions] };
-    // `takePart` does not wait for its partitions to drain, so a slow partition cannot delay leaving or rejoining.
+    // Run this worker's share of the partitions while it is in the group. On leaving, ask their functions to stop but
+    // do not wait for them, so that a slow one cannot delay leaving or rejoining.
     const takePart: Work<V, void> = (worker, { raw, namespace, ended }) =>
       new Group(raw, namespace.prefix + this.#name, offer, ended)
         .follow(worker, (share) => this.#runOnly(new Set(share), worker.lease))

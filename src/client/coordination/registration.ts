@@ -48,7 +48,9 @@ export class RegisteredKey extends LifeCycle {
   #stored: Uint8Array | null = null;
   #lease: KeptLease | null = null;
   #writing: Promise<unknown> = Promise.resolve();
-  /** The lease of the last write that succeeded. The key can still have it after a loss. */
+  /**
+   * The lease under which we last wrote the key. The key may still have it after we have given that lease up as lost.
+   */
   #writtenWith: LeaseId | null = null;
   /** The lease of the rival registration that last took over our key, so that we warn only once about each rival. */
   #rival = NO_LEASE;

@@ -30,7 +30,8 @@ export async function withLocks<V, T>(
   const { clock } = scope.raw.calls;
   const sorted = names.toSorted();
   const endMs = clock.nowMs() + (options.waitMs ?? Infinity);
-  // The waits for nested locks need this signal, because a drain alone does not end them.
+  // Ends the waits for the second and later locks when the caller aborts or the client closes. They are nested in the
+  // first lock, and asking a lock's function to stop does not end its nested waits.
   const stop = new EitherSignal(endOfWork(scope), options.signal);
   let hasStarted = false;
   const takeNext = (outer: Scope<V>, taken: Taken, borrowed: Pick<typeof options, "lease"> = {}): T | Promise<T> => {
@@ -51,7 +52,8 @@ export async function withLocks<V, T>(
       } catch (error) {
         if (hasStarted) throw error;
         stop.signal.throwIfAborted();
-        // If a lock was lost while we waited for the others, start over. That is impossible on the caller's own lease.
+        // If one lock was lost while we waited for the others, start over on a new lease. Throw instead if the caller
+        // supplied the lease, because we cannot replace it.
         if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
       }
     }

@@ -114,7 +114,7 @@ function validate(schema: Schema<unknown>, given: unknown, refuse: (problem: str
   }
   if ("then" in verdict) {
     verdict.catch(() => {});
-    // A promise does not prove that the schema is asynchronous: zod also returns one if a transformation throws.
+    // The schema returned a promise. Name both causes, because zod also returns one if a transformation throws.
     throw refuse("cannot be checked: the schema is asynchronous, or it threw");
   }
   if (verdict.issues === undefined) return verdict.value;

@@ -11,7 +11,7 @@ export function keyText(key: Uint8Array): string {
   return keyToText(key) ?? String.fromCharCode(...Array.from(key, (byte) => (byte < 0x80 ? byte : ESCAPE + byte)));
 }
 
-/** The bytes of a key or a prefix. It refuses all lone surrogates but those from `keyText`. */
+/** Converts a key or prefix to bytes. Refuses lone surrogates, except those with which `keyText` escapes raw bytes. */
 export const keyBytes: Check<Uint8Array> = (key, path) => {
   if (key instanceof Uint8Array) return Buffer.from(key);
   if (typeof key !== "string" || key.isWellFormed() || key.length > MAX_KEY_BYTES) return bytesOf(key, path);

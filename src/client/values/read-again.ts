@@ -15,7 +15,7 @@ import type {
 type Read = (query: RangeQuery & { readonly type: "range" }) => Promise<RangeResult>;
 type Page = Pick<RangeResult, "items" | "more">;
 
-/** A step that ran. */
+/** A step of a transaction that the cluster has executed, with its result. */
 interface Executed {
   readonly step: Exclude<Operation, { type: "transaction" }>;
   readonly result: OperationResult;
@@ -75,7 +75,7 @@ function coversOwnKeys(range: DataRange): boolean {
   return isOneKey(range) ? isOwnKey(range.start) : range.dataOnly !== true;
 }
 
-/** Answers a query whose range consists of parts at different revisions. */
+/** Answers a range query by reading each sub-range in `parts` at its own revision, and merging the pages. */
 async function readParts({ only, ...query }: RangeQuery, parts: readonly SeenPart[], read: Read): Promise<Page> {
   const { order, limit } = query;
   const isByKey = order === undefined || order.by === "key";

@@ -11,7 +11,7 @@ import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { entryOf } from "./entry.ts";
 import { keyText } from "./key-text.ts";
 
-/** The pause after a conflict. It stays short, so that a loser does not starve behind a winner that never pauses. */
+/** The pause after a failed compare-and-swap. It is short, so that a writer that keeps winning cannot starve others. */
 const BACK_OFF = { firstMs: 2, mostMs: 30 };
 
 /** Reads, changes and writes a value until no other write comes in between. */

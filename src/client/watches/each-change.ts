@@ -7,7 +7,7 @@ export function eachOf<T>(
   signal?: AbortSignal,
 ): AsyncIterableIterator<T, void> {
   let items: Iterator<T> = [].values();
-  /** The first item of a list, from when the search finds it until it is taken. */
+  /** The item that was read ahead to check that a list is not empty, until the caller takes it. */
   let first: IteratorResult<T> | null = null;
   /** The pending search for the next non-empty list, or null if no search is running. */
   let search: Promise<boolean> | null = null;

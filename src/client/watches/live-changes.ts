@@ -10,7 +10,7 @@ export interface Part<T> {
   readonly revision: number;
   readonly changes: readonly T[];
   readonly isComplete: boolean;
-  /** Whether this part comes from rereading all keys instead of from the watch. That can interrupt a revision. */
+  /** Set if these changes come from reading all keys, not from the watch. They may follow an incomplete revision. */
   readonly isRead?: true;
 }
 

@@ -152,7 +152,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
     }
     const keys = [...this.#heldBack.keys()];
     this.#heldBack.clear();
-    // A listener that throws must not stop the mirror.
+    // Call each listener in a microtask of its own, so that one that throws cannot stop the mirror.
     if (keys.length > 0) for (const listener of this.#listeners) soon(() => listener(keys));
   }
 

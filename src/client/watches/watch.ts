@@ -33,7 +33,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
   readonly begun: Promise<void>;
   readonly #closed: EitherSignal;
   readonly #source: AsyncGenerator<readonly Part<Change<Value>>[], void>;
-  /** With `current`, the first page is read before the loop asks for it. */
+  /** With the option `current`, the read of the first page of existing keys. It starts before the caller iterates. */
   readonly #first: Promise<IteratorResult<readonly Part<Change<Value>>[], void>> | undefined;
   readonly #trace: (error: unknown) => unknown;
   #revision = 0;
@@ -113,7 +113,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
           // Keep only the last change of each key, so that repeatedly interrupted reads do not pile up.
           changes = [...new Map(changes.map((change) => [change.key, change])).values()];
         } else {
-          // A revision that looked incomplete has turned out to have no more changes.
+          // A later revision has begun, so the buffered revision is complete although it was not marked as such.
           yield { revision, changes };
           changes = [];
         }

@@ -9,7 +9,7 @@ interface LongListProps<T> {
   readonly items: readonly T[];
   readonly rowPixels?: number;
   readonly children: (item: T) => ComponentChild;
-  /** Keeps the focus on an item when others appear before it. Default: its place. */
+  /** An item's Preact key, so that it keeps the focus when items are inserted above it. Default: its index. */
   readonly keyOf?: (item: T) => string;
   /** Gets the bounds of the drawn items, as for `slice`. */
   readonly onDraw?: (bounds: [number, number]) => void;

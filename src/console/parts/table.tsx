@@ -3,7 +3,7 @@ import type { ComponentChild } from "preact";
 interface TableProps {
   readonly label: string;
   readonly head: readonly string[];
-  /** The first cell names its row. */
+  /** The cells of each row. The first cell is the row's heading. */
   readonly rows: readonly (readonly ComponentChild[])[];
   readonly empty?: string;
 }

@@ -42,7 +42,7 @@ export class Elections {
     const isBetter =
       known === undefined || (known.reason === null && (election.reason !== null || election.timeMs < known.timeMs));
     if (!isBetter) return;
-    // The ballots give the order, since the members' clocks may differ.
+    // Sort the elections by ballot before time, because the members' clocks may differ.
     this.#newestFirst = [election, ...this.#newestFirst.filter((other) => other !== known)]
       .sort((a, b) => Number(b.ballot) - Number(a.ballot) || b.timeMs - a.timeMs)
       .slice(0, MAX_ELECTIONS);

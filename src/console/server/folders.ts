@@ -6,7 +6,10 @@ import { keyAfter } from "../../store/key-range.ts";
 import { type Reader, under } from "./reader.ts";
 
 const SLASH = 0x2f;
-/** The limits for listing a folder. Each step finds at least one child, so there are enough to fill the screen. */
+/**
+ * The limits for listing one folder of the key tree. Each of the `steps` reads finds at least one key or subfolder,
+ * which is enough to fill the screen.
+ */
 const LEVEL = { steps: 40, children: 100, read: { limit: 32, only: "keys" } } as const;
 const SPACE = { steps: 100, children: 20_000, read: { limit: 500 } } as const;
 
@@ -76,7 +79,7 @@ async function walk(reader: Reader, prefix: ByteString, from: ByteString, plan: 
       children.push(...found);
       start = keyAfter(bytesOf(last.name));
     } else if (found.length > 1) {
-      // The last folder may go on, so the next read begins with it.
+      // The page may have cut off its last folder, so leave that folder out and start the next read there.
       children.push(...found.slice(0, -1));
       start = bytesOf(last.name);
     } else {

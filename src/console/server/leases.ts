@@ -14,7 +14,7 @@ const MAX_PAGES = 20;
 
 export interface Found {
   readonly items: readonly RangeItem[];
-  /** The search left keys out. */
+  /** Whether the scan skipped keys or stopped early, so that `items` may be incomplete. */
   readonly more: boolean;
 }
 

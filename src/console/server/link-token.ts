@@ -36,12 +36,13 @@ export class LinkToken {
   }
 
   /**
-   * Throws `SYNOD_ERR_UNAUTHENTICATED` if the request has no token. Redirects a request that comes from the link. Only
-   * that redirect hands `passedOn` to the script of the page at `/`; the cookie never does.
+   * Throws `SYNOD_ERR_UNAUTHENTICATED` unless the request has the token or the cookie. If the token is in the URL, sets
+   * the cookie and redirects to the URL without it. A redirect to `/` also carries the console's token, `passedOn`,
+   * which the cookie alone never reveals.
    */
   check(request: FastifyRequest, reply: FastifyReply, passedOn: LinkToken): FastifyReply | undefined {
     const { headers, method, socket, url } = request;
-    // Cookies are shared across ports, and several clusters can run on this machine.
+    // Put the port in the cookie's name: browsers share cookies across ports, and several clusters can run here.
     const cookie = `synod-${socket.localPort}=`;
     const kept = headers.cookie?.split("; ").find((one) => one.startsWith(cookie));
     const isKnown =
@@ -53,9 +54,9 @@ export class LinkToken {
     // Redirect even if the browser already has the cookie, or the token would stay in the address bar.
     if (inLink === null) return undefined;
     address.searchParams.delete("token");
-    // Not `Strict`, because the terminal that displays the link can itself be a web page.
+    // Use `SameSite=Lax`, not `Strict`, because the user may open the link from a terminal that is itself a web page.
     void reply.header("set-cookie", `${cookie}${this.#cookie}; Path=/; HttpOnly; SameSite=Lax`);
-    // A browser reads a path that starts with two slashes as another host.
+    // Collapse leading slashes, because a browser would take a redirect to `//name` to another host.
     const path = address.pathname.replace(/^\/+/, "/") + address.search;
     return reply.redirect(path === "/" && this.#isToken(inLink) ? passedOn.scriptLinkTo(path) : path, 303);
   }

@@ -13,7 +13,7 @@ export async function loadOf(endpoint: string): ReturnType<MemberClient["usage"]
   const first = await member.usage();
   await pause(SAMPLE_SECONDS * 1_000);
   let second = await member.usage();
-  // Behind a load balancer, each request can reach another member.
+  // Ask again until both samples come from the same member, because the endpoint may be a load balancer.
   for (let left = MAX_ATTEMPTS; second.member !== first.member && left > 0; left--) second = await member.usage();
   if (second.member !== first.member) throw new Error(`${first.member} answered once, and then only other members.`);
   const earlier = new Map(first.clients.map((load) => [load.client, load]));

@@ -5,7 +5,7 @@ import { type ByteString, bytesOf } from "../../store/key.ts";
 import { type KeyRange, keysWithPrefix } from "../../store/key-range.ts";
 import { sizeOf } from "../../store/read-range.ts";
 
-/** A request of the console starts no further batch of reads after this much. */
+/** The cluster reads and bytes that one console request may use. Beyond either, it starts no new batch of reads. */
 export const BUDGET = { reads: 1_500, bytes: 8 * 2 ** 20 };
 const BATCH = 8;
 /** The timeout for confirming the revision with a quorum. After it, the viewer gets a stale answer and a warning. */
@@ -48,7 +48,7 @@ export class Reader {
     return this.mayRead(prefix) ? [prefix] : this.roots.filter((root) => root.startsWith(prefix));
   }
 
-  /** Asks a quorum for the current revision. Any answer from before that revision makes the request stale. */
+  /** Asks a quorum for the current revision. If a member then answers from an older one, the data is marked stale. */
   async confirm(): Promise<void> {
     const query = { type: "range", ...under(this.roots[0] ?? ""), revision: 0, limit: 0, only: "count" } as const;
     try {
@@ -81,7 +81,9 @@ export class Reader {
     return count;
   }
 
-  /** Maps the first items, for as long as the budget lasts. */
+  /**
+   * Calls `read` for the items in batches. Stops early, with fewer results, once the request has spent its `BUDGET`.
+   */
   async map<T, Result>(items: readonly T[], read: (item: T) => Promise<Result>): Promise<Result[]> {
     const results: Result[] = [];
     for (let at = 0; at < items.length && !this.isSpent; at += BATCH)

@@ -16,7 +16,7 @@ const ENDS = {
 
 export function Key({ address, viewer }: ViewProps) {
   const { key = "", prefix = "", revision } = address;
-  // The last answer stays while another revision loads, so the history keeps the focus.
+  // Poll the key's history. The old answer stays on screen while another revision loads, so keyboard focus is kept.
   const polled = usePoll(revision ?? "", (signal) => ask("history", { key, revision }, signal));
   const { latest, chosen } = polled.data ?? {};
   const [current, shown] = [latest?.versions[0], chosen?.versions[0]];

@@ -16,11 +16,11 @@ export class DevFollower {
   readonly #onStatus: () => void;
   readonly #order: EventOrder;
   readonly #closing = new AbortController();
-  /** By name: the latest status, the boot that reported it, and how long the request took. */
+  /** By node name: the latest status, the process that reported it (see `bootOf`), and how long the request took. */
   readonly #statuses = new Map<string, Readonly<{ boot: string; status: Status | null; tookMs: number }>>();
-  /** By name: the boot whose event stream is open. A restarted node needs a new stream. */
+  /** By node name: the process (see `bootOf`) whose event stream is open. A restarted node needs a new stream. */
   readonly #followed = new Map<string, string>();
-  /** By name: the id of the last event, from which a broken stream resumes. */
+  /** By node name: the id of the last event received, from which a broken event stream resumes. */
   readonly #lastEvents = new Map<string, string>();
   /** Names of the nodes with a status request in progress. */
   readonly #asking = new Set<string>();

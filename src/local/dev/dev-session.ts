@@ -41,8 +41,8 @@ export async function runDevSession(options: DevSessionOptions): Promise<void> {
   let closeManager = async (): Promise<void> => {};
   const view = new View(cluster, screen, paint, options.flags ?? "", options.talk === true ? "/talk" : "/");
   const stopped = untilAborted(options.stop);
-  // Called on abort, possibly while the cluster is still starting, and again at the end. Each part is safe to close
-  // twice.
+  // Shuts down the view, the cluster and the HTTP server. It runs on abort, possibly during startup, and again at the
+  // end, so each of them is safe to close twice.
   const end = async (): Promise<void> => {
     view.close();
     await Promise.all([cluster.shutdown(), closeManager()]);

@@ -54,7 +54,7 @@ function causesFirst(events: readonly ServiceEvent[]): ServiceEvent[] {
   return sorted;
 }
 
-/** For an event, the event of another member that leads to it. */
+/** Maps the type of an election event to the type of its cause, an event at another member. */
 const CAUSES: Readonly<Record<string, string>> = {
   promiseGiven: "campaignStarted",
   promiseReceived: "promiseGiven",

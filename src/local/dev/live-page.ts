@@ -31,7 +31,7 @@ export interface LivePageOptions extends Pick<LiveState, "isPlayground"> {
 
 type Listener = (news: Partial<LiveState>) => void;
 
-/** Follows the nodes while a page is open. */
+/** Serves the web page that shows a running cluster. Follows the nodes' events only while a browser has it open. */
 export class LivePage {
   readonly #cluster: LiveNodes;
   readonly #options: LivePageOptions;

@@ -16,9 +16,9 @@ export class Supervisor {
 
   constructor(main: string) {
     this.#child = spawn(process.execPath, [main], {
-      // A signal to the test's process group must not kill the supervisor before it has cleaned up.
+      // Use a separate process group, so that a signal to the test's group cannot kill the supervisor before cleanup.
       detached: true,
-      // The test's debugger, loaders, coverage and credentials are not meant for the members.
+      // Clear these variables, so that members do not inherit the test's debugger, loaders, coverage or credentials.
       env: { ...process.env, NODE_OPTIONS: "", NODE_V8_COVERAGE: "", SYNOD_CREDENTIALS: "" },
       stdio: ["ignore", "ignore", "inherit", "ipc"],
     });

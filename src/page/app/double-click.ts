@@ -1,4 +1,4 @@
-/** A click can turn "Kill" into "Restart". The second half of a double click must not press that new button. */
+/** Ignores the second click of a double click, because the first can turn a "Kill" button into "Restart". */
 export function ignoreSecondClick(event: MouseEvent): void {
   // Leave touch input alone, because two quick taps are meant as two presses.
   if (event.detail !== 2 || (event as PointerEvent).pointerType === "touch") return;

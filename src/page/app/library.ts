@@ -5,10 +5,10 @@ export type Library = Readonly<Record<"lessons" | "missions" | "scenarios", Read
 
 export interface Entry {
   readonly kind: keyof Library;
-  /** Its URL after `#/`. */
+  /** The URL of this lesson, mission or scenario, after `#/`. */
   readonly path: string;
   readonly name: string;
-  /** Its position among its kind, from 1. */
+  /** The position in the list of lessons, of missions or of scenarios, from 1. */
   readonly number: number;
   readonly title: string;
   readonly text: string;

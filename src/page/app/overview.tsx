@@ -2,7 +2,9 @@ import { OwlIcon } from "../pictures/owl.tsx";
 import { entriesOf, type Entry, type Library } from "./library.ts";
 import { isDone } from "./progress.ts";
 
-/** All lessons and missions. An owl sleeps until its lesson is done, and falls when its mission is won. */
+/**
+ * Lists all lessons and missions. Each has an owl icon, which wakes for a finished lesson or falls for a won mission.
+ */
 export function Overview({ library, isLost }: { library: Library; isLost: boolean }) {
   const [lessons, missions] = [entriesOf(library, "lessons"), entriesOf(library, "missions")];
   const next = lessons.find(({ path }) => !isDone(path));

@@ -1,4 +1,4 @@
-// The fragment of the URL holds the place, because only that works from a file and from any static host.
+// Keeps the reader's screen and step in the URL fragment, because only that works from a file and any static host.
 import { fromHash, type Place, toHash } from "./share.ts";
 
 /** Counts URL changes. Encoding and decoding a URL are asynchronous, so a result for an earlier change is dropped. */
@@ -6,7 +6,7 @@ let changes = 0;
 /** The fragment of the screen that is shown. */
 let shown = "";
 
-/** Calls `show` now, and after each link, Back and Forward. A saved file begins at `saved`. */
+/** Calls `show` now, and whenever the URL fragment changes. A page saved as a file has its fragment in `saved`. */
 export function route(saved: string, show: (place: Place, visit: number) => void): void {
   const open = async (): Promise<void> => {
     const { hash } = location;
@@ -19,7 +19,7 @@ export function route(saved: string, show: (place: Place, visit: number) => void
   void open();
 }
 
-/** Puts a step into the URL, so that a reload returns to it. Back still leaves the whole screen. */
+/** Saves the reader's step in the URL, for a reload. Adds no history entry, so Back returns to the previous screen. */
 export async function remember(place: Place): Promise<void> {
   const change = ++changes;
   const hash = await toHash(place);
@@ -28,6 +28,6 @@ export async function remember(place: Place): Promise<void> {
     history.replaceState(null, "", hash);
     shown = location.hash;
   } catch {
-    // Safari rate-limits `replaceState`. The reader's next step updates the URL again.
+    // Ignore the error: Safari rate-limits `replaceState`, and the reader's next step updates the URL again.
   }
 }

@@ -24,7 +24,7 @@ export function ShareButton({ place, html }: Props) {
       () => false,
     );
     if (isCopied === true) return "Link copied";
-    // The address bar may show a local address, so offer the public link itself.
+    // Copying to the clipboard failed, so show the public link in a dialog. The address bar may have a local one.
     prompt("Copy this link:", address + hash);
     return "Share";
   };

@@ -12,7 +12,7 @@ export interface Place {
   readonly at: number | null;
 }
 
-/** Some programs truncate longer links. */
+/** The longest URL fragment that Share puts in a link. Some programs truncate longer ones, so it then saves a file. */
 export const MAX_LINK_LENGTH = 8_000;
 /**
  * The longest compressed script to accept, in characters. It exceeds a link's limit, because a saved file holds more.

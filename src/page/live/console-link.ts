@@ -1,8 +1,8 @@
 const KEY = "synod-console-link";
 
 /**
- * The link to the console, or null if this tab has no token for it. The printed link of the page redirects to a
- * fragment with that token. This moves it out of the address, and keeps it for a reload.
+ * The link to the web console, or null if this tab has no token for it. The server passes that token in the URL
+ * fragment. This function moves it from the address bar to session storage, where it survives a reload.
  */
 export function takeConsoleLink(): string | null {
   const given = /^#token=[\w-]+$/.test(location.hash) ? `/console${location.hash}` : null;
@@ -11,7 +11,7 @@ export function takeConsoleLink(): string | null {
     if (given !== null) sessionStorage.setItem(KEY, given);
     return sessionStorage.getItem(KEY);
   } catch {
-    // Some browsers forbid storage.
+    // The browser forbids session storage, so the link lasts only until a reload.
     return given;
   }
 }

@@ -5,7 +5,7 @@ export interface LiveNode {
   readonly name: string;
   readonly state: string;
   readonly role: string;
-  /** The round of the highest ballot that it has promised. */
+  /** The round of the highest ballot that this node has promised. */
   readonly round: number;
   readonly actions: readonly string[];
 }
@@ -13,7 +13,7 @@ export interface LiveNode {
 /** A step of an election, as a node reported it. */
 export interface LiveEvent {
   readonly node: string;
-  /** As in the events of `GET /v1/events`. */
+  /** The event's type as `GET /v1/events` names it, such as `campaignStarted`. */
   readonly type: string;
   readonly ballot: { readonly round: number; readonly memberId: string; readonly memberName: string };
   /** The node whose promise has arrived; null for other events. */
@@ -22,7 +22,7 @@ export interface LiveEvent {
 
 export interface LiveState {
   readonly nodes: readonly LiveNode[];
-  /** In causal order. */
+  /** The steps of recent elections, with each cause before its effects. */
   readonly events: readonly LiveEvent[];
   /** Whether the cluster exists to be played with. Otherwise the page asks before it writes or kills. */
   readonly isPlayground: boolean;

@@ -4,7 +4,7 @@ import { ClusterScreen } from "./cluster-screen.tsx";
 import { SlowMotion } from "./slow-motion.ts";
 import { useBeat } from "./use-beat.ts";
 
-/** The first screen without a server. */
+/** The page's opening screen when no real cluster serves it: shows a cluster that is simulated in the browser. */
 export function Simulated({ runner }: { runner: Runner }) {
   const [{ film }, show] = useState(() => ({ film: new SlowMotion(runner.EndlessCluster, 1) }));
   const [isOn, setOn] = useState(true);

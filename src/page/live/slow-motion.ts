@@ -10,7 +10,7 @@ import { needsProof, NO_STORY, observe, type Story } from "./story.ts";
 /** The most simulation steps without a message in flight that `advance` skips before it draws. */
 const MAX_IDLE_STEPS = 100;
 
-/** Turns the simulated cluster into pictures, in the same terms as a real cluster. */
+/** Steps the simulated cluster slowly enough to watch, and reports its nodes and events as a real cluster does. */
 export class SlowMotion {
   events: readonly LiveEvent[] = [];
   story: Story;

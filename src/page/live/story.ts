@@ -1,6 +1,6 @@
 import type { LiveNode } from "./live-state.ts";
 
-/** The measurements after a change of leader. */
+/** What the page measured in a change of leader: how long writes paused, and whether any were lost. */
 export interface Proof {
   /** The longest time between two confirmed writes. */
   readonly gapMs: number;
@@ -56,7 +56,7 @@ export function needsProof({ leader, fallen, proof }: Story): boolean {
 
 const FALLS: Readonly<Record<string, string>> = { running: "lost the lead", paused: "froze", stopped: "stopped" };
 
-/** One sentence about the cluster, and the evidence for it. It claims only what the page has measured. */
+/** The headline about the cluster, such as "n1 died. Who takes over?", and a detail. Claims only what was measured. */
 export function tell({ leader, fallen, proof }: Story, nodes: readonly LiveNode[]): [sentence: string, detail: string] {
   if (lacksMajority(nodes))
     return [

@@ -13,11 +13,11 @@ import { LESSON, lineOf, STEPS } from "./lesson.ts";
 const LINES = source.trimEnd().split("\n");
 const FRAMES = [null, ...STEPS].map((_, command) => ({ command, isQuiet: false }));
 
-/** Clockwise from the top, so that the acceptors sit in a row at the bottom. */
+/** The learner, proposers (A, B) and acceptors (1 to 3), clockwise from the top, so the acceptors sit at the bottom. */
 const SEATS: readonly Name[] = ["L", "B", "3", "2", "1", "A"];
 const placeOf = (name: Name): number => SEATS.indexOf(name) + 1;
 
-/** Steps through paxos.ts beside the ring. */
+/** The lesson that steps through the source of src/paxos-made-simple/paxos.ts, beside a picture of its agents. */
 export function CodeScreen(visit: Visit) {
   return (
     <LessonScreen {...visit} lesson={LESSON} frames={FRAMES} why={(at) => STEPS[at - 1]?.comment} stage={stageAt}>

@@ -4,7 +4,7 @@ import type { Choice, Lesson, Passage, Question } from "../words/lesson.ts";
 
 export const ONE_SCREEN = "16-paxos-on-one-screen";
 
-/** Frame 0 shows the start, and frame 1 the first of these steps. */
+/** The steps of one example run of paxos.ts. Frame 0 shows the initial state, so frame n shows `STEPS[n - 1]`. */
 export const STEPS: readonly StoryStep[] = [...story()];
 
 /** The index of the line of paxos.ts to highlight for a step, within the method that handles the step's input. */

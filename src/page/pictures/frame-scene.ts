@@ -40,7 +40,7 @@ function valuesOf({ cells, chosenThrough }: MemberView, labels: Labels): Note[] 
   return notes.filter(({ text }) => text !== "").slice(-MAX_VALUES);
 }
 
-/** Messages have the color of their ballot's owner, whoever sends them. */
+/** Converts a message for drawing. It gets the color of its ballot's owner, or of its sender if it has no ballot. */
 export function letterOf({ id, from, to, payload }: Envelope): Letter {
   return { key: id, from, to, color: "ballot" in payload ? ballotColor(ballotName(payload.ballot)) : colorOf(from) };
 }

@@ -1,6 +1,6 @@
 import type { Frame, Recording } from "../runner/recording.ts";
 
-/** How many recent steps to show. More would push the log off a laptop screen. */
+/** How many recent steps the sequence diagram shows. More would push the log table below it off a laptop screen. */
 export const MAX_ROWS = 9;
 /** How many recent steps the sequence diagram shows on a phone. */
 export const FEW_ROWS = 4;
@@ -33,7 +33,7 @@ export function rowsOf(frames: readonly Frame[], shown: readonly number[]): Row[
 /** The row in which the arrow starts for a message that was sent in frame `sentIn`. */
 function rowSending(frames: readonly Frame[], shown: readonly number[], sentIn: number): number {
   const row = shown.findLastIndex((index) => index <= sentIn);
-  // A command collapsed into one step is shown by its last frame, so its messages start in the next row.
+  // If the sending frame is hidden because its command is shown as one step, start the arrow in that step's row.
   const [sender, next] = [frames[sentIn], frames[shown[row + 1] ?? -1]];
   const isFolded = sender?.isQuiet === true && next?.message === null && next.command === sender.command;
   return isFolded ? row + 1 : row;

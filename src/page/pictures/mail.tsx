@@ -28,7 +28,7 @@ export function Flights({ flights, members }: { flights: readonly Flight[]; memb
   ));
 }
 
-/** Messages in flight wait in front of their sender, on the side of their receiver. */
+/** Draws each message in flight as an envelope in front of its sender, offset toward its receiver. */
 export function Waiting({ letters, members }: { letters: readonly Letter[]; members: number }) {
   return letters.map(({ key, from, to, color }) => {
     const place = toward(seatAt(from, members, REACH + 6), seatAt(to, members, REACH - 14), 40);
@@ -78,7 +78,7 @@ export function Delivery({ letter: { from, to, color }, label, isLost, members }
   );
 }
 
-/** One of several messages in a step. An envelope runs along its trail, and a cross shows where it was lost. */
+/** Draws one of a step's several messages as an envelope that moves along a line. A cross marks a lost message. */
 export function Trail({ letter: { from, to, color }, isLost, members }: Omit<DeliveryProps, "label">) {
   const [start, goal] = [seatAt(from, members, REACH), seatAt(to, members, REACH)];
   const end = isLost ? toward(goal, start, 30) : goal;

@@ -8,7 +8,7 @@ interface Props {
   gaze?: Point;
 }
 
-/** Lighter than the members' line colors, so that dark ink is readable on them in both color schemes. */
+/** The fill color of each member's owl. They are light, so that dark text is readable on them in both color schemes. */
 const FEATHERS = ["#62aede", "#ee8f55", "#62bf98", "#e294bb", "#c4bb5c", "#93d0e6", "#dfae62", "#b9b9b9", "#b199e0"];
 
 /** A member, about 60 units wide and 70 high, around (0, 0). */

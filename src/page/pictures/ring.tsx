@@ -6,7 +6,7 @@ import { Tappable, type Target } from "./targets.tsx";
 
 interface Props {
   seats: readonly Seat[];
-  /** The member that the others look at. With 0, they look at the middle. */
+  /** The number of the member toward which the owls turn their eyes. With 0, they look at the ring's center. */
   watched: number;
   /** Whether the notes beside the members are single words, which leaves room for a larger ring. */
   isBrief?: boolean;
@@ -20,7 +20,7 @@ const LINE = 21;
 const MAX_VALUE_LENGTH = 11;
 const MEANDERS = 40;
 
-/** The members around a plate. Messages stay on the plate and notes stay outside, so no line can cross a note. */
+/** Draws the members as owls around a disc. Messages stay on the disc and text outside, so no line crosses text. */
 export function Ring({ seats, watched, isBrief = false, targets, children }: Props) {
   const at = (member: number): Point => seatAt(member, seats.length);
   const half = isBrief ? 226 : 276;

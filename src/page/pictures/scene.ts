@@ -1,4 +1,4 @@
-// The input of the ring and the lanes, as plain data. Members are numbered from 1.
+// The data for the page's two pictures: the ring of members and the sequence diagram. Members are numbered from 1.
 
 export interface Seat {
   readonly name: string;
@@ -21,23 +21,23 @@ export interface Letter {
   readonly color: string;
 }
 
-/** A message that crosses the ring once. */
+/** A message that is animated once, from its sender to its receiver. */
 export interface Flight extends Omit<Letter, "color"> {
   readonly kind: "write" | "answer" | "vote";
 }
 
-/** How long a flight takes on the screen. */
+/** How long the animation of a message from its sender to its receiver takes. */
 export const FLIGHT_MS = 420;
 
 export type Cut = readonly [from: number, to: number];
 
 export interface Arrow extends Letter {
-  /** The row where it was sent, from 0. It is -1 if that row has left the picture. */
+  /** The row of the sequence diagram in which the message was sent, from 0. It is -1 if that row is no longer shown. */
   readonly sentIn: number;
   readonly isLost: boolean;
 }
 
-/** One row of the lanes. */
+/** One row of the sequence diagram. */
 export interface LaneRow {
   readonly text: string;
   /** The messages that end in this row. */

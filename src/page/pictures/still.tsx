@@ -18,7 +18,7 @@ const TEXT_WIDTH = 500;
 /** The number of characters that fit beside the lanes. */
 const LINE_LENGTH = 68;
 const LINE_HEIGHT = 16;
-/** More lines would overlap the next row. */
+/** The most lines of explanation beside one step. More would overlap the next row of the diagram. */
 const MAX_LINES = 2;
 
 /** Draws a still picture as an SVG file: the page's lanes, with an explanation beside each step. */

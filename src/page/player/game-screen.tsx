@@ -22,7 +22,7 @@ interface Attempt {
   readonly scene: string;
   /** Shown below the title. */
   readonly goal: ComponentChildren;
-  /** Replaces the sentence about the last step, unless it is null. */
+  /** Advice for the player, shown in place of the explanation of the last step. Null if there is none. */
   readonly advice: string | null;
   /** Replaces the playback buttons. */
   buttons(jump: (script: string) => void, hasWon: boolean): ComponentChildren;
@@ -40,7 +40,7 @@ interface Props {
   onMove?: OnMove | undefined;
 }
 
-/** A script that the player continues by tapping owls and letters: a mission, a scenario, or free play. */
+/** The screen for a mission, a scenario or free play. The player extends its script by tapping members and messages. */
 export function GameScreen({ runner, title, script, start, attempt, play, onMove }: Props) {
   const recording = useMemo(() => runner.record(script), [runner, script]);
   const isRuleOn = attempt?.isRuleOn === true;
@@ -55,7 +55,7 @@ export function GameScreen({ runner, title, script, start, attempt, play, onMove
   const labels = labelsOf(recording, at);
   const pieces = usePieces(frame, unusedValue(recording), attempt === undefined);
   const jump = (changed: string): void => {
-    // Redoing an undone move produces the same script, so playback would not jump to the end automatically.
+    // Move playback to the last frame. A changed script does that by itself, but redoing an undone move changes none.
     time.go(END);
     pieces.putDown();
     play(changed);

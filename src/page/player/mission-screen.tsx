@@ -21,7 +21,7 @@ interface Props {
 
 const RULE_HOLDS = "With the rule on, the same moves cheat nobody. Switch it off to win.";
 
-/** Free play with a goal that is impossible against the real protocol. So it opens with one rule off. */
+/** A game in which the player tries to break Paxos. The real protocol prevents that, so it opens with one rule off. */
 export function MissionScreen({ text, place = null, runner, loadWithout, onMove, end }: Props) {
   const mission = useMemo(() => missionOf(text), [text]);
   const [script, setScript] = useState(place?.script ?? mission.start);

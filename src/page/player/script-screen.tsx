@@ -15,7 +15,7 @@ import { useTime } from "./use-time.ts";
 /** The elements that can receive the focus, in order of preference. */
 const FOCUS_TARGETS = [".failure", ".question.open", ".moves button", ".main:not(:disabled)"];
 
-/** Hears of each step. `isFinished` says that the lesson is over, or the mission is won. */
+/** Called whenever the reader moves to another step. `isFinished` means that the lesson is over, or the mission won. */
 export type OnMove = (position: Omit<Place, "path">, isFinished: boolean) => void;
 
 /** A reader's visit to a lesson. */
@@ -52,14 +52,15 @@ interface Props extends Visit, Timeline {
   lesson: Lesson;
   why(at: number): ComponentChildren;
   stage(at: number): ComponentChildren;
-  /** Shown in the last step. */
+  /** Extra content that appears at the lesson's last step. */
   children?: ComponentChildren;
 }
 
 export function LessonScreen(props: Props) {
   const { lesson, frames, why, stage, start, kicker, onMove, end, children } = props;
   const { title } = lesson;
-  // Add a last step that gives the term from "Paxos Made Simple". On a phone, it would not fit below an answer.
+  // Add a last step that says what "Paxos Made Simple" calls the lesson's idea. On a phone, that text would not fit
+  // below the answer to a question.
   const recording = { frames: [...frames, { command: Infinity, isQuiet: false }] };
   const [answers, setAnswers] = useState<ReadonlyMap<number, number>>(new Map(props.answers));
   const time = useTime({ recording, lesson, answers, start, version: title });
@@ -101,7 +102,7 @@ export function LessonScreen(props: Props) {
   );
 }
 
-/** The last frame up to `at` that is not quiet. */
+/** The last frame up to `at` that the reader sees. Skips quiet frames, such as a heartbeat that changed nothing. */
 export function lastShown(frames: readonly Frame[], at: number): Frame | undefined {
   return frames.findLast(({ isQuiet }, index) => index <= at && !isQuiet);
 }

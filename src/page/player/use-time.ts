@@ -6,7 +6,7 @@ import { useVisible } from "../live/use-visible.ts";
 /** Stands for the last frame of any recording. */
 export const END: number = Number.MAX_SAFE_INTEGER;
 
-/** People need about this long to read a step. */
+/** How long automatic playback shows each step: about the time needed to read it. */
 const STEP_MS = 1_100;
 
 interface Played {

@@ -9,7 +9,7 @@ export function continueFrom({ script, frames }: Recording, at: number, command:
   const frame = frames[at];
   if (frame === undefined) return `${command}\n`;
   const isEnd = frames[at + 1]?.command !== frame.command;
-  // Commands such as `hold` have no frame of their own, but must be kept.
+  // If the frame ends its command, keep all commands before the next frame's. Some, such as `hold`, have no frame.
   const end = isEnd ? (frames[at + 1]?.command ?? script.commands.length) : frame.command;
   const done = script.commands.slice(0, end).filter(({ name }) => name !== "#");
   if (isEnd) return `${[...done.map(lineOf), command].join("\n")}\n`;
@@ -29,7 +29,8 @@ function lineOf({ name, words, body }: Command): string {
 const NAMES = ["Anna", "Ben", "Cleo", "Dan", "Eva", "Finn", "Gus", "Hana"];
 
 /**
- * The next person to ask for the seat: Anna, Ben and so on, then Anna2. A person who was turned away asks again.
+ * The value for the player's next write: the name of a customer who books a seat (Anna, Ben, …, then Anna2). The name
+ * of a customer who was turned away is used again.
  */
 export function unusedValue({ frames }: Recording): string {
   const asking = frames.at(-1)?.people.filter(({ status }) => status !== "turned away");

@@ -22,8 +22,8 @@ export function writesIn(commands: readonly string[]): number {
 }
 
 /**
- * Five production cores and a client that never stops writing. A scenario's cluster keeps its whole history for the
- * checker. This one keeps none, so its memory is bounded.
+ * A simulated cluster of five members on the production Paxos code, with a client that never stops writing. Unlike
+ * `ScenarioCluster`, it keeps no history for a checker, so it can run forever in bounded memory.
  */
 export class EndlessCluster {
   readonly network = new Network();
@@ -43,7 +43,7 @@ export class EndlessCluster {
   readonly #random: SeededRandom;
   readonly #onEvent: (member: number, event: PaxosEvent) => void;
 
-  /** Returns with a leader in office, so that the first picture has one. */
+  /** Starts the members and runs until a write is confirmed, so that the page's first picture already has a leader. */
   constructor(seed: number, onEvent: (member: number, event: PaxosEvent) => void) {
     this.#random = new SeededRandom(seed);
     this.#onEvent = onEvent;

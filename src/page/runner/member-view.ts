@@ -3,7 +3,7 @@ import type { Role } from "../../paxos/interface.ts";
 import type { SimulatedMember } from "../../simulation/scenario/member.ts";
 import { ballotName, valueName } from "../../simulation/scenario/names.ts";
 
-/** Logs can be long, so a view holds only the slots near the member's last chosen slot. */
+/** How many slots below a member's last chosen slot a `MemberView` includes. A whole log could be too long. */
 const SLOTS_BELOW = 16;
 const SLOTS_ABOVE = 16;
 

@@ -25,7 +25,7 @@ export function networkMoves({ underWay, cuts }: Frame): Move[] {
 /** The player's basic moves for a member. `person` is the customer whose name the move "Book" proposes. */
 export function memberMoves({ number, role, hasSlowDisk }: MemberView, person: string): Move[] {
   if (role === "absent") return [];
-  // A restart also makes a slow disk fast again. Otherwise it would stall the next election for no visible reason.
+  // "Restart" also makes a slow disk fast again, which would otherwise stall the next election for no visible reason.
   if (role === "down") return [["Restart", `${hasSlowDisk ? `disk ${number} automatic\n` : ""}restart ${number}`]];
   return [
     ...only(role !== "leader", ["Try to lead", `campaign ${number}`]),

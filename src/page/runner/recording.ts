@@ -75,13 +75,13 @@ export interface Recording {
   readonly harm: string | null;
 }
 
-/** These commands change no member and send nothing, but the reader still needs to see them. */
+/** Script commands that get a step of their own in the recording, although they change no member and send nothing. */
 const SILENT: readonly string[] = ["partition", "heal", "disk"];
 
-/** These commands may have no visible effect. As the player's latest move, they still get a step as feedback. */
+/** Script commands that get a step even without a visible effect, as feedback, if they are the player's latest move. */
 const MOVES: readonly string[] = ["campaign", "cut", "hold", "read", "release", "run", "tick"];
 
-/** A longer recording would take too much memory in a browser. */
+/** The most frames in a recording. More would take too much memory in a browser. */
 const MAX_FRAMES = 20_000;
 /** Limits simulated time, so that a script from a link cannot keep the tab busy forever. */
 const MAX_DURATION_MS = 3_600_000;
@@ -108,8 +108,8 @@ export function record(text: string): Recording {
 const TURNING_POINTS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
 
 /**
- * The messages to draw for collapsed frames: the last one in each direction. Only the last command's count, because the
- * picture shows the cluster as that command left it.
+ * The messages to draw when several frames are shown as one step: the last message in each direction. Messages of all
+ * but the last command are left out, because the picture shows the cluster as that command left it.
  */
 function trafficOf(frames: readonly Frame[]): Frame["traffic"] {
   const all = frames.filter(({ command }) => command === frames.at(-1)?.command).flatMap(({ traffic }) => traffic);
@@ -130,7 +130,7 @@ class Recorder {
   readonly #office = new BoxOffice();
   #violation: string | null = null;
   #chosen: Frame["chosen"] = [];
-  /** The last slot whose value came from the checker. */
+  /** The highest slot whose decided value has been copied from the safety checker into the recording. */
   #decidedThrough = 0;
   #command = -1;
   /** The message that the members are reacting to. */
@@ -223,7 +223,7 @@ class Recorder {
       members.some((member, at) => member !== before.members[at]) ||
       underWay.some(({ sentIn }) => sentIn === index);
     if (hasChanged) this.#add(members, underWay);
-    // `hold` and `release` get no frame of their own, but the buttons must know which messages are held.
+    // Update the previous frame's messages in flight, because `hold` and `release` change them without adding a frame.
     else if (arriving === null) this.#frames[index - 1] = { ...before, underWay };
     this.#current = null;
     this.#events = [];
@@ -275,7 +275,7 @@ class Recorder {
     const before = this.#frames.at(-1)?.members;
     if (this.#answers.length > 0) return false;
     if (isHeartbeat(payload) && members.every((member, at) => member === before?.[at])) return true;
-    // Hide routine messages, such as heartbeat replies, only during `run`. Delivering them one by one shows them.
+    // Hide routine messages, such as heartbeat replies, only in the script command `run`, and not in `deliver`.
     const { name, words } = this.#player.script.commands[this.#command] as Command;
     if (name !== "run") return false;
     if (fate === "down" || payload.type === "heartbeatReply") return true;

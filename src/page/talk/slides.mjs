@@ -24,7 +24,7 @@ function method(name) {
   return found[0].replaceAll(/^ {2}/gm, "");
 }
 
-/** Marks the lines that match the pattern. */
+/** The named methods of paxos.ts as HTML, with the lines that match `pattern` highlighted. */
 function excerpt(names, pattern) {
   const lines = listing(names.split(" ").map(method).join("\n\n")).split("<br>");
   return lines.map((line) => (line.match(pattern) ? line.replace(/\S.*/, "<mark>$&</mark>") : line)).join("<br>");

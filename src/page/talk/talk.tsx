@@ -34,7 +34,7 @@ for (const [index, slide] of deck.getSlides().entries()) {
   if (part !== "") slide.dataset["place"] = `${index + 1} · ${part}`;
 }
 
-/** The cluster runs only while its slide is shown. Otherwise, and if it cannot load, the slide keeps its picture. */
+/** Shows a running cluster in `place` while its slide is open. Otherwise the slide keeps its still picture. */
 async function addCluster(place: Element): Promise<void> {
   const cluster = (await hasLiveCluster()) ? <Live /> : <Simulated runner={await loadRunner(runners, null)} />;
   const show = (): void => render(deck.getCurrentSlide().contains(place) ? cluster : null, place);

@@ -10,7 +10,7 @@ export function valueText(name: string): string {
     .replace(/; learning (.*)/, " (+$1)");
 }
 
-/** The values of one slot that a reader can tell apart. All barriers look the same. */
+/** The distinct labels of one slot's values. All barriers (the entries that new leaders add) share one label. */
 export function chosenTexts(names: readonly string[]): string[] {
   return [...new Set(names.map(valueText))];
 }
@@ -25,7 +25,7 @@ export function requestsIn(values: readonly ValueBytes[]): string[] {
   return values.flatMap(commandTexts);
 }
 
-/** A value with a capital letter is a person who wants the last seat. Scenarios use small letters. */
+/** Whether a value names a customer in the seat-booking example, such as "Anna". Other values are in lower case. */
 export function isPerson(value: string): boolean {
   return /^[A-Z][a-z]/.test(value);
 }

@@ -93,7 +93,7 @@ function answerOf<Type extends Message["type"]>(
   return answer?.payload as Extract<Message, { type: Type }> | undefined;
 }
 
-/** Names one or two requests. More would not fit into a sentence. */
+/** Joins one or two names with "and". Returns `otherwise` for none, or for more, which would not fit a sentence. */
 function listOf(names: readonly string[], otherwise: string): string {
   return names.length === 1 || names.length === 2 ? names.join(" and ") : otherwise;
 }

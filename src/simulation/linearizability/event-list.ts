@@ -36,7 +36,7 @@ export class EventList {
 
   #fill(): void {
     const count = this.#definite.length;
-    // Event 2i is the call of operation i, and 2i + 1 its return. So the lowest bit breaks ties.
+    // Event 2i is the call of operation i, and 2i + 1 its return. At equal times, the lowest bit sorts calls first.
     const timeOf = (event: number): number => {
       const { invokeNs, returnNs } = elementAt(this.#definite, event >> 1);
       return (event & 1) === 0 ? invokeNs : returnNs;

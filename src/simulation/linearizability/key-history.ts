@@ -47,8 +47,8 @@ export interface KeyHistory {
   readonly definite: readonly Definite[];
   readonly unseen: Unseen;
   /**
-   * Revisions required by conditional operations that may have succeeded, but written by no known write. Only an unseen
-   * write can have created them. Ascending.
+   * Revisions that a conditional write may have matched, but that no known write created, in ascending order. Only a
+   * write with an unknown outcome whose value nobody read can have created them.
    */
   readonly ghosts: readonly number[];
 }

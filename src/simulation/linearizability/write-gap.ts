@@ -1,6 +1,6 @@
 export interface Gap {
   readonly lengthMs: number;
-  /** When writes were acknowledged again. */
+  /** The end of the pause in acknowledged writes. */
   readonly endNs: number;
 }
 

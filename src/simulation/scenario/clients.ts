@@ -9,7 +9,7 @@ interface Proposal extends ProposalView {
 
 interface Read extends ReadView {
   readonly boot: number;
-  /** The response must include all slots up to here: everything acknowledged or read before this read started. */
+  /** The highest slot that any client knew of when this read started. A linearizable answer must include it. */
   readonly floor: number;
   /** The read index returned by the core. The read waits until that slot is applied. */
   readonly index: number | null;

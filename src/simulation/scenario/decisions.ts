@@ -32,7 +32,7 @@ export class Decisions {
   readonly #configurations: ConfigurationInForce[];
   /** Slot → ballot → voters. A vote remains valid even if the disk that holds it is lost. */
   readonly #votes = new Map<number, Map<number, Votes>>();
-  /** The values above the inherited slots, in order. */
+  /** The decided values in slot order. In a restored cluster, they start after the slots of its predecessor. */
   readonly #decided: ValueBytes[] = [];
   readonly #inherited: number;
 

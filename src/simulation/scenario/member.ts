@@ -13,7 +13,7 @@ export interface MemberSettings {
   readonly limits: Partial<Limits>;
 }
 
-/** Distance between the nonces of successive boots. */
+/** Each restart of a member raises its `nonceSeed` by this much, so that it does not reuse earlier nonces. */
 const NONCES_PER_BOOT = 1_000_000;
 
 /** One member of a scenario: a Paxos core with its disk, its replica, and the messages that wait for the disk. */
@@ -32,7 +32,9 @@ export class SimulatedMember {
   #replica: Replica | null = null;
   #diskLost = false;
   #waiting: OutgoingMessage[] = [];
-  /** Ticks before this time must have no effect. -Infinity after any other input. */
+  /**
+   * The Paxos core has declared that clock ticks before this time do nothing. Any other input resets it to -Infinity.
+   */
   #quietUntilMs = -Infinity;
 
   constructor(number: number, settings: MemberSettings) {

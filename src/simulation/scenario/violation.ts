@@ -3,7 +3,7 @@ export class Violation extends Error {
   override name = "Violation";
 }
 
-/** Wraps a checker, so that its methods report a violation and return. The run then shows what harm follows. */
+/** Wraps a checker so that violations go to `report` instead of being thrown. The run goes on, and shows their harm. */
 export function reporting<Checks extends object>(checker: Checks, report: (violation: Violation) => void): Checks {
   return new Proxy(checker, {
     get(target, name) {

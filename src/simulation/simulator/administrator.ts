@@ -15,7 +15,7 @@ export interface AdministratorParts {
   readonly computers: readonly Computer[];
   readonly checker: SafetyChecker;
   readonly cluster: string;
-  /** A separate random stream for the second change of `changeTwice`, so that other draws do not shift. */
+  /** Random numbers for the second change of `changeTwice`. They are separate, to preserve a seed's other draws. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
@@ -148,7 +148,7 @@ export class Administrator {
     );
   }
 
-  /** Whether the new configuration would have more intact computers than its quorum needs. Corruption is permanent. */
+  /** Whether a majority of the voters would have intact disks after `change`. A corrupt disk never counts again. */
   #leavesQuorum({ voters }: Configuration, change: ConfigurationChange): boolean {
     const leaving = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const coming = change.type === "promote" ? [change.memberId] : [];

@@ -17,7 +17,7 @@ export interface Bounds {
   readonly stallMs: number;
   /** How much later than its TTL a lease may end. */
   readonly lateLeaseMs: number;
-  /** A gap this long between entries means that no leader is serving. Slow disks and links delay entries, too. */
+  /** If no log entry is applied for this long, the checker assumes an outage. It allows for slow disks and links. */
   readonly silentMs: number;
   /** A request at a member of a working quorum succeeds within this time. */
   readonly requestMs: number;

@@ -52,7 +52,8 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
     allowVersion: (version) => slowly(storage.allowVersion(version)),
     append: (records, firstRecord) => {
       world.expectPromises();
-      // Hide a restored volume's records from the safety checker. They matter only once a peer hears from the member.
+      // Report the records to the safety checker, unless the disk was restored from an old copy. Such a member's
+      // records matter only once a peer hears from it.
       if (!disk.wasRestored) checker.recorded(number, records);
       const member = deps.member();
       if (member?.leads === true) checker.logMayRunAhead(member.waitMs("logAhead"));

@@ -26,7 +26,7 @@ export interface ClientOptions {
   readonly world: World;
   /** Computers that clients currently know. */
   readonly computers: () => readonly StoreComputer[];
-  /** Keeps keys and idempotency keys apart from those that a cluster has inherited. */
+  /** A prefix for keys and idempotency keys, so that they differ from those that a restored cluster already has. */
   readonly prefix?: string;
   readonly plan: Pick<Plan, "clients" | "keys" | "pauseMs" | "sessionPauseMs" | "timeoutMs"> &
     Partial<Pick<Plan, "longValueBytes">>;

@@ -1,6 +1,6 @@
 import type { World } from "./world.ts";
 
-/** A wall clock is set to each of these years in turn. Two of them lie outside the range of a timestamp. */
+/** The years through which a simulated wall clock jumps. 1960 and 12,000 lie outside the range of a timestamp. */
 const WALL_YEARS = [2030, 2031, 2029, 1960, 2030, 12_000];
 const WALL_JUMP_EVERY_MS = 1_700;
 const YEAR_MS = 365.25 * 86_400_000;

@@ -16,7 +16,7 @@ export interface ComputerDiskDeps {
 
 /** How often a sync checks whether the disk still hangs. */
 const HUNG_LOOK_MS = 50;
-/** When the disk recovers, calls that would take longer than this are cut short. */
+/** When a slow disk recovers, its pending calls complete within this time. */
 const USUAL_MS = 100;
 
 /**
@@ -59,8 +59,7 @@ export class ComputerDisk {
   }
 
   /**
-   * Whether the disk was lost, corrupt or restored from an old copy. That may cost the cluster this member, but nothing
-   * more.
+   * Whether the disk was lost, corrupted or restored from an old copy. Its member may then fail, but not the cluster.
    */
   get isCorrupt(): boolean {
     return this.#isCorrupt;
@@ -94,7 +93,7 @@ export class ComputerDisk {
     return this.#disk;
   }
 
-  /** The files as they are now, on a disk that takes no time. */
+  /** A copy of the current files, on a simulated disk without latency. */
   clone(): SimulatedDisk {
     return this.#disk.clone();
   }

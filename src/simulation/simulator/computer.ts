@@ -32,7 +32,7 @@ import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
-/** Runs a computer in a simulated lifetime, and decides what becomes of a fenced member. */
+/** The `Host` that manages a computer in a lifetime simulation (see lifetime/). It is told if the member is fenced. */
 export interface ComputerOwner {
   readonly name: string;
   fenced(fence: Fence): void;
@@ -77,7 +77,7 @@ const UNMET_MS = 100;
 const NOTICE_MS = 50;
 /** Errors that an intact disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
-/** Messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
+/** Types of peer message that never settle a promise, so the simulator need not run promise callbacks after them. */
 const NEVER_WAITED_FOR: ReadonlySet<unknown> = new Set([
   "paxos",
   "forward",
@@ -115,7 +115,7 @@ export class Computer<M extends Member = Member> {
   #retired = false;
   /** The record that makes this computer's member part of a cluster. Null if it was never asked to join. */
   #bootstrap: BootstrapRecord | null;
-  /** The state that the member read from its disk at the start of this boot. Needed for restored volumes. */
+  /** The state read from disk at this boot. After a volume restore, the checker gets it only if the member votes. */
   #recovered: RecoveredState | null = null;
   #storage: Storage | null = null;
   readonly #whenEnded = new Set<() => void>();
@@ -564,7 +564,10 @@ export class Computer<M extends Member = Member> {
     checker.state(this.number, member.appliedSlot, member.state.checksum, world.nowMs);
   }
 
-  /** Runs a task that a pause has delayed. Assumes that it may settle promises, because that was not recorded. */
+  /**
+   * Runs a task that was delayed while the process was paused. We no longer know whether the task settles promises, so
+   * the simulator is told to run their callbacks in any case.
+   */
   #whenResumed(boot: number, task: () => void): void {
     this.#options.world.expectPromises();
     this.whenAwake(boot, task);

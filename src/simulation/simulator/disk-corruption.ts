@@ -7,7 +7,8 @@ import type { SimulatedDisk } from "./simulated-disk.ts";
 
 /**
  * Flips one bit, or overwrites a sector with a copy of another. Returns whether there was anything to corrupt. A disk
- * that is `inUse` gets only flips, because a power loss can still change which batch is the last.
+ * that is `inUse` gets only flips: the WAL's last batch must never be zeroed (see `isOfLastBatch`), and a power loss
+ * can still change which batch that is.
  */
 export function corruptSomething(disk: SimulatedDisk, random: SeededRandom, inUse = false): boolean {
   if (random.chance(0.3) && flipInLastBatch(disk, random)) return true;

@@ -38,7 +38,7 @@ const FLAP_MS = 60;
 const MAX_FLAPS = 40;
 /** Mean age of the copy from which a volume is restored. */
 const RESTORE_AGE_MS = 3_000;
-/** On a disk that stays full, another process takes freed space after this time. */
+/** How often `#keepFull` fills a disk again, as if another process took the space that the member has freed. */
 const TAKE_ROOM_MS = 20;
 /** Mean duration of a pause of all clients. */
 const LULL_MS = 1_500;
@@ -70,7 +70,7 @@ export class Faults {
   #slowJobs = 0;
   #healed = false;
   #unhealedPaths: readonly Path[] = [];
-  /** The computer whose disk stays broken while only a quorum is healed. */
+  /** The computer whose disk stays full or hung after `healQuorum`, until all faults are healed. */
   #brokenDisk: Computer | null = null;
   /** Cached result of `quorumStays` for the configuration it was computed for. */
   #quorumCheck: { readonly configuration: Configuration; readonly stays: boolean } | null = null;
@@ -106,8 +106,8 @@ export class Faults {
   }
 
   /**
-   * How long a job takes now: the load or write of a snapshot, a read of the WAL in a replay, or a step of a repair.
-   * Every load of a peer's snapshot is slow. Most other jobs stay fast, or no member would get as far as a load.
+   * The delay that the `slowJobs` fault adds to a snapshot's load or write, a WAL read or a repair step. Loading a
+   * peer's snapshot is always delayed. Most other jobs are not, or no member would get as far as loading one.
    */
   jobMs(number: number): number {
     const random = this.#randoms.slowJobs;
@@ -190,21 +190,23 @@ export class Faults {
     return checker.membershipSettled && this.#quorumCheck.stays;
   }
 
-  /** Picks a computer that the others can do without. Prefers the leader. */
+  /** Picks the computer whose disk stays broken, among those that a quorum does not need. Prefers the leader. */
   #drawBrokenDisk(voters: readonly number[]): Computer | null {
     const among = this.#active().filter((computer) => this.#reachQuorum(voters, computer));
     const leaders = among.filter(({ member }) => member?.leads === true);
     return this.#laterRandom.pickIfAny(leaders.length > 0 && this.#laterRandom.chance(0.7) ? leaders : among) ?? null;
   }
 
-  /** Another process keeps taking the space that the member frees. */
+  /** Keeps a computer's disk full until it is healed, as if another process took all space that the member frees. */
   #keepFull(computer: Computer): void {
     if (this.#brokenDisk !== computer) return;
     computer.disk.full = true;
     this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(computer));
   }
 
-  /** Whether the disk that stays full is this computer's, or one that it needs to reach a majority of the voters. */
+  /**
+   * Whether this computer's disk is being kept full, or it cannot reach a majority without the computer whose disk is.
+   */
   lacksSpace(number: number): boolean {
     const full = this.#parts.plan.unhealedDisk === "full" ? this.#brokenDisk?.number : undefined;
     if (full === undefined) return false;

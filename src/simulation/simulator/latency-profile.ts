@@ -68,7 +68,7 @@ export function drawLatencyProfile(seed: number, wanted?: string): LatencyProfil
 }
 
 function drawPeriod(random: SeededRandom, fromMs: number): Period {
-  /** All computers are equal, or some of the first five are fast, or each of them has its own value. */
+  /** Draws a setting such as sync time: one value for all computers, or five that mix fast and slow ones. */
   const draw = (fast: number, slow: readonly number[]): number[] => {
     const value = random.pick([fast, ...slow]);
     const choices = random.pick([null, null, [fast, value], [fast, ...slow]]);

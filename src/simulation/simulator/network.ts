@@ -42,7 +42,7 @@ const OPENING_ROUND_TRIPS = 3;
 /** A link that delivers nothing is closed after this time. */
 const GIVE_UP_MS = 1_500;
 const MAX_DELAY_MS = 4_000;
-/** The bulk data that waits inside a connection takes at most one round trip plus this time. See `BulkWindow`. */
+/** An urgent message waits behind bulk data for at most one round trip plus this time. This models `BulkWindow`. */
 const BUFFERED_MS = 50;
 
 interface Pair {

@@ -48,8 +48,8 @@ export const LATER_FAULTS: ReadonlySet<Fault> = new Set([
 export type Fault = (typeof FAULTS)[number];
 
 /**
- * Faults that last long enough to judge progress and health. `backlog`: a follower misses `BACKLOG_BYTES` of writes,
- * and then catches up.
+ * The faults for a run's last phase, in which one fault lasts long enough to check progress and reported health. With
+ * `backlog`, a follower misses `BACKLOG_BYTES` of writes, and then catches up.
  */
 export const LIVENESS_FAULTS = ["none", "partition", "hungDisk", "noQuorum", "backlog"] as const;
 export type LivenessFault = (typeof LIVENESS_FAULTS)[number];
@@ -88,9 +88,9 @@ export interface Plan {
   readonly faults: Readonly<Record<Fault, number>>;
   /** Mean duration of a fault. */
   readonly meanFaultMs: number;
-  /** The partition that remains while only a quorum is healed. */
+  /** The network partition that remains after the fault phase, while the run checks that a quorum makes progress. */
   readonly unhealedPartition: Shape;
-  /** The state of one member's disk while only a quorum is healed. */
+  /** The state of one member's disk after the fault phase, while the run checks that a quorum makes progress. */
   readonly unhealedDisk: "works" | "full" | "hung";
   /** Whether clients stop writing around the time that the quorum heals. */
   readonly quiet: boolean;
@@ -105,7 +105,7 @@ export interface Plan {
   /** The rate of each computer's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
   readonly limits: Limits;
-  /** Whether some internal bounds are tiny. See `drawBound`. */
+  /** Whether the run shrinks internal queues and windows, to test the code that handles full ones. See `drawBound`. */
   readonly tinyBounds: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
@@ -179,8 +179,9 @@ function withTinyBounds(plan: Plan, seed: number): Plan {
 }
 
 /**
- * The value of a bound in a run with tiny bounds. Half of them stay as they are, because one tiny bound can keep the
- * load from reaching the next. Each has its own random stream, so a new bound changes no other.
+ * Draws the size of an internal queue or window (a `Bound`) for a run that shrinks them. Half keep their usual size,
+ * because one tiny queue can keep the load from filling the next. Each name has its own random stream, so adding a
+ * bound changes no other.
  */
 export function drawBound(seed: number, name: string, usual: number, least: number): number {
   const random = new SeededRandom(hashText(name, familyOf(seed)));

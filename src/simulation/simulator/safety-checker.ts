@@ -49,7 +49,7 @@ export class SafetyChecker {
   readonly #computers = new Map<number, ComputerRecord>();
   #highestWon = ZERO_BALLOT;
   #acceptBytes = 0;
-  /** How much further than usual any leader has let log time run ahead of its quorum. See `logMayRunAhead`. */
+  /** The most by which any leader's `logAhead` wait exceeded its minimum. `silentMs` subtracts it from each outage. */
   #extraAheadMs = 0;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
@@ -98,8 +98,8 @@ export class SafetyChecker {
   }
 
   /**
-   * The computer of each higher ballot that started to serve. Winning alone does not count: two concurrent candidates
-   * can both win, and the first yields before it serves.
+   * The computer numbers of the leaders that began to serve with a ballot above `ballot`. Winning alone does not count:
+   * two concurrent candidates can both win, and the first yields before it serves.
    */
   servedAbove(ballot: Ballot): number[] {
     return this.#served
@@ -284,7 +284,10 @@ export class SafetyChecker {
     else this.#applied.push({ slot, atMs, servedUntilMs: atMs });
   }
 
-  /** Notes that a leader lets log time run `ms` ahead of its quorum. That much of an outage counts against leases. */
+  /**
+   * Notes that a leader may advance log time, the clock by which leases expire, `ms` beyond what its quorum has
+   * confirmed. So leases may age by that much during an outage.
+   */
   logMayRunAhead(ms: number): void {
     this.#extraAheadMs = Math.max(this.#extraAheadMs, ms - WAITS.logAhead.leastMs);
   }

@@ -154,7 +154,9 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
       );
   }
 
-  /** Without clients and faults, every write, batch, proposal, read and request must come to its end. */
+  /**
+   * Checks that all members' internal queues empty once clients and faults have stopped. Throws `NoProgress` if not.
+   */
   async expectEmptyQueues(): Promise<void> {
     const { recoveryMs } = this.bounds;
     const waiting = (): string[] =>

@@ -65,7 +65,7 @@ export class SimulatedDisk {
   capacityBytes = Number.POSITIVE_INFINITY;
   /** Returns whether the call has to wait. If so, `proceed` is called when the wait is over. */
   latency: (operation: Operation, proceed: () => void) => boolean = () => false;
-  /** Called whenever a caller receives a promise. */
+  /** Called for each disk call that returns a promise, so that the simulator knows to run promise callbacks. */
   promises: () => void = () => {};
 
   readonly #random: SeededRandom;

@@ -206,7 +206,7 @@ class Simulation {
       await this.#expectSteppedDown(stays);
     await this.#expectProgress(when, stays);
     if (await this.#expectSteadyLeader(when, { most: 1, canStay: stays })) await this.#expectSteppedDown(stays);
-    // A full disk has an effect only once the reserved space is used up, so check a second time.
+    // Check again that writes succeed, because a full disk has an effect only once its reserved space is used up.
     await this.#expectProgress(when, stays);
   }
 
@@ -231,8 +231,8 @@ class Simulation {
     const before = this.#checker.highestWon;
     const undisturbed = await this.#runUndisturbed(this.#bounds.steadyMs, canStay);
     const leaders = this.#checker.servedAbove(before);
-    // A leader that lacks space must hand over (rule 15, full disk). It may have taken over before its disk filled up,
-    // or before its cut links timed out. That excuses each such member once: afterwards it knows better.
+    // Allow one extra leader change for each member that lacks disk space, because it must hand over
+    // (rule 15, full disk). It may have won before its disk filled up or its links timed out, but must not win again.
     const excused = new Set(leaders.filter((leader) => this.#faults.lacksSpace(leader)));
     const began = leaders.length - excused.size;
     if (began > most)
@@ -277,8 +277,8 @@ class Simulation {
   }
 
   /**
-   * Makes each voter lead until a lease ends. Some leftovers of the faults, such as a batch without an outcome, show
-   * only when their member leads.
+   * Makes each voter lead in turn, and checks that it can grant a lease and expire it. Some damage from the faults,
+   * such as a batch of writes that never got an outcome, shows only when its member leads.
    */
   async #expectEachVoterEndsLease(): Promise<void> {
     for (const voter of this.#cluster.computersOf(this.#checker.configuration.voters)) {

@@ -8,7 +8,7 @@ export type StoreComputer = Computer<StoreMember>;
 /** How long the store keeps old revisions. Shorter than the default, so that long runs reach it. */
 const RETENTION = { ms: 10 * 60_000 };
 
-/** Without `limits`, the store has those of production. */
+/** The key-value store as the program of a simulated computer. `limits` defaults to the production limits. */
 export function storeProgram(limits?: StateLimits): Program<StoreMember> {
   return {
     loadMachine: () => storeMachine(limits),

@@ -56,7 +56,7 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StoreStat
   );
   for (const { id, ttlMs, sentMs } of [...journal.renewals, ...grants]) {
     const endedMs = replay.endOf(id, sentMs);
-    // Nobody can renew a lease while no leader is serving, so that time must not count (rule 25, leases).
+    // Subtract outages from the lease's lifetime, because nobody can renew it without a leader (rule 25, leases).
     const livedMs = endedMs - sentMs - log.silentMs(sentMs, endedMs);
     if (livedMs < ttlMs * (1 - clocks.drift) - clocks.jumpMs)
       throw new Violation(`a lease of ${ttlMs} ms ended after ${livedMs.toFixed(1)} ms, without the time of outages`);
@@ -107,7 +107,10 @@ class Replay {
     }
   }
 
-  /** Notes the grants of the transaction that made the latest revision, and checks that it left no unused lease. */
+  /**
+   * Records the leases that a transaction's puts with a TTL granted. Throws if a lease made for one key outlives that
+   * key, or if a duplicate of the transaction grants a lease again.
+   */
   #checkLeasesOf(slot: number, bytes: Uint8Array, { succeeded }: TransactionResult): void {
     for (const { previous } of this.state.changes(this.state.revision)) {
       if (previous === null || !this.#implicit.delete(previous.lease)) continue;

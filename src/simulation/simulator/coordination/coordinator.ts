@@ -138,7 +138,8 @@ export class Coordinator {
         if (result === null && isRepeatable && left > 0) return after(50 * random.next(), () => attempt(left - 1));
         if (result !== null) {
           journal.acknowledged.push({ command: bytes, result, sentMs });
-          // `floor` is from before the first attempt, because a retried transaction returns its original revision.
+          // Check that the revision is at least `floor`, the newest one seen before the first attempt. A later bound
+          // would be wrong, because a retried transaction returns its original revision.
           if (result.type === "transaction") journal.heard(result.revision, floor, "a transaction");
         }
         done(result);

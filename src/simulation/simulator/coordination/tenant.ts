@@ -16,7 +16,7 @@ const PREFIX = "tenant/";
 const KEYS = 3;
 /** A tenant's quota. It is too small for all keys, so that some puts exceed it. */
 const QUOTA_BYTES = 200;
-/** All tenants add and delete the same few users and roles. */
+/** The etcd users that the simulated clients add, delete and act as. All clients share these few names. */
 const USERS = [ROOT, ROOT, "anna"];
 const ROLES = [ROOT, "writer"];
 

@@ -38,8 +38,8 @@ export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mi
   if (mishap === "rollback" && victim.copy !== null) {
     const fromMs = victim.copy.atMs;
     const provenThrough = downMs - fromMs > IDLE_PROGRESS_SAVED_MS ? Infinity : await knownChosen(witnesses);
-    // If the copy has an older configuration, its voters may form a second quorum, which serves until it meets the real
-    // one.
+    // Tell the checks which writes the rollback may lose. If the restored copy has an older configuration, that
+    // includes future writes, because its voters may form a second quorum that serves until it meets the real one.
     const isOlder = victim.copy.configurationSlot < configurationSlot;
     if (isOlder || away.length > 0) cluster.forget({ fromMs, toMs: isOlder ? Infinity : downMs, provenThrough });
   }
@@ -80,15 +80,15 @@ async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mish
 }
 
 /**
- * The highest slot that a witness has saved as chosen. Above that slot, a witness cannot tell a write that a rollback
- * has lost from an ordinary overruled vote.
+ * The highest slot that any of these hosts has saved as chosen. Above that slot, they cannot tell a write that a peer's
+ * disk rollback has lost from a vote that a later leader has legitimately overruled.
  */
 async function knownChosen(witnesses: readonly Host[]): Promise<number> {
   const directories = await Promise.all(witnesses.map((host) => host.readDirectory()));
   return Math.max(...directories.map((directory) => directory?.knownChosen ?? 0));
 }
 
-/** Removes a member that is away, if the cluster agrees. It returns later anyway. */
+/** Asks the leader to remove an absent member. Its host comes back later, whether or not it was removed. */
 async function giveUp(fleet: Fleet, { leader }: LifetimeCluster, host: Host): Promise<void> {
   if (leader === undefined) return;
   fleet.tell(`a person asks ${leader.label} to remove ${host.label}`);

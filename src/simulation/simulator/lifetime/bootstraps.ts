@@ -16,9 +16,7 @@ import type { Fleet } from "./fleet.ts";
 
 /** The clock for offline commands such as a restore, which take no simulated time. */
 const NO_TIMERS = { nowMs: () => 0, schedule: () => () => {} };
-/**
- * The time that a person needs between two bootstraps. It matters because a new cluster's revisions follow the clock.
- */
+/** The simulated delay before a new cluster is bootstrapped. It matters because revisions start from the wall clock. */
 const COMMAND_MS = 1_000;
 
 /** The ways in which a person gives up a cluster and begins the next one. */
@@ -85,7 +83,8 @@ export class Bootstraps {
     if (parts === undefined) return null;
     const backup = readBackup(parts);
     const known = [backup.facts, ...backup.facts.origin.ancestors].map(({ cluster }) => cluster);
-    // Kill members of clusters other than the backup's and its ancestors. Their calls would stop the restored cluster.
+    // Kill the members of every cluster that is neither the backup's nor one of its ancestors. If they dialed the
+    // restored cluster, it would stop because of the cluster id mismatch.
     for (const host of fleet.hosts) if (!known.includes(host.onDisk?.cluster ?? "")) host.kill();
     const host = fleet.loseDisk(fleet.hosts[0] as Host, "is emptied for a restore");
     const files = new SimulatedDisk();

@@ -24,11 +24,11 @@ export interface Write {
   readonly slot: number;
 }
 
-/** A period whose writes a quorum may have forgotten. */
+/** A period whose acknowledged writes may be lost, because a member's disk was rolled back to an old copy. */
 export interface Gap {
   readonly fromMs: number;
   readonly toMs: number;
-  /** The loss of a write up to this slot must raise an alarm. */
+  /** Up to this slot, members have the evidence to detect a lost write, so such a loss must raise an alarm. */
   readonly provenThrough: number;
 }
 
@@ -45,7 +45,7 @@ export class LifetimeCluster {
   readonly name: string;
   readonly clients: Clients;
   writes: Write[] = [];
-  /** The period whose writes a rollback may have lost. Null again once the cluster is whole. */
+  /** The period whose writes a disk rollback may have lost. Reset to null once all hosts are ready voters again. */
   forgotten: Gap | null = null;
   readonly #fleet: Surroundings;
   /** Null after `distrustDisks`, because the checker of Paxos needs disks that keep what they have synced. */
@@ -115,7 +115,8 @@ export class LifetimeCluster {
   forget(gap: Gap): void {
     this.#linearizable = false;
     for (const host of this.hosts) host.excuses.add("forked");
-    // Stop the clients in a lasting fork, because they expect all members to know the same idempotency keys.
+    // Stop the clients if two quorums may serve at once, because retries need all members to know the same idempotency
+    // keys.
     if (gap.toMs === Infinity) this.clients.stop();
     this.forgotten = gap;
   }

@@ -47,7 +47,10 @@ export async function initialMemberReturns(fleet: Fleet): Promise<void> {
   await fleet.passSomeTime();
 }
 
-/** A bit flips under a running member. Then a peer needs its files, or it restarts once it has had time to scrub. */
+/**
+ * Simulates bit rot in a running member's file. A peer may lose its disk meanwhile, and need that member's data. The
+ * member is stopped only after its background scrub has had time to repair the file.
+ */
 export async function rot(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const { random } = fleet.world;
   const victim = random.pick([cluster.leader as Host, random.pick(fleet.hosts)]);

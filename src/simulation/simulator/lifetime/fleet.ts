@@ -96,7 +96,7 @@ export class Fleet implements Surroundings {
     this.reached.set(what, (this.reached.get(what) ?? 0) + 1);
   }
 
-  /** Adds a line to the story, which `grep ==` picks from the trace. */
+  /** Logs a main event of the run with the prefix `==`, so that grep can extract a summary from the trace. */
   tell(line: string): void {
     this.log(`== ${line}`);
   }
@@ -110,7 +110,7 @@ export class Fleet implements Surroundings {
     return this.world.run(this.world.nowMs + ms);
   }
 
-  /** Lets a moment pass, or many seconds. */
+  /** Lets a random simulated time pass, from a few milliseconds to 15 s. */
   passSomeTime(): Promise<void> {
     const { random } = this.world;
     return this.pass(random.pick([50, 2_000, 5_000, 15_000]) * random.next());

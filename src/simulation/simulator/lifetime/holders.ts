@@ -27,7 +27,9 @@ interface Held {
 export class Holders {
   readonly #fleet: Fleet;
   readonly #held: Held[] = [];
-  /** For each cluster, the locks that it has inherited. Their TTL starts no sooner than its first member. */
+  /**
+   * By cluster id: the locks that survived its restore or recovery, and the earliest time from which their TTLs count.
+   */
   readonly #inherited = new Map<string, { readonly locks: readonly Held[]; readonly sinceMs: number }>();
   #leases = 0;
 
@@ -48,7 +50,8 @@ export class Holders {
     const host = world.random.pickIfAny(hosts.filter(({ computer }) => computer.member !== null));
     if (host === undefined || current?.clients.paused === true) return;
     const { cluster } = host.record;
-    // Try only what earlier clusters gave out (cluster ids ascend), because no cluster knows a later one's numbers.
+    // Try only sessions, leases and locks from earlier clusters (ids ascend). A cluster cannot be expected to refuse
+    // those of a later one, whose numbers it does not know.
     const earlier = this.#held.filter((held) => held.cluster < cluster);
     const old = world.random.pickIfAny(world.random.chance(0.5) ? earlier : earlier.slice(-3));
     if (old !== undefined) this.#offer(host, old);

@@ -48,7 +48,7 @@ export interface Surroundings {
 
 const STOP_MS = 10_000;
 
-/** One member id, its directory and its process. It gives the real `MemberStart` a simulated world. */
+/** A simulated machine with one member id, data directory and process. It runs the real startup code, `MemberStart`. */
 export class Host implements ComputerOwner {
   readonly computer: StoreComputer;
   flags: Flags;
@@ -184,7 +184,7 @@ export class Host implements ComputerOwner {
     return this.#fleet.network.connects(this.computer.number, computer.number);
   }
 
-  /** The earlier member that `caller` looks for at this address. */
+  /** The former member that the given host still expects at this host's address, if there is one. */
   #dialledBy({ computer }: Host): MemberInfo | undefined {
     return computer.member?.core.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
   }

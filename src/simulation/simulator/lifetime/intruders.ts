@@ -20,7 +20,7 @@ export async function forbidBootstrap(fleet: Fleet): Promise<void> {
   odd.flags = flags;
 }
 
-/** Each case turns a member into a process with an empty disk, which must not get into the cluster. */
+/** Ways to replace a member with an empty-disk process that the cluster must refuse, such as one without the key. */
 const INTRUDERS: Readonly<Record<string, (fleet: Fleet, old: Host) => Host | Promise<Host>>> = {
   "live old self": (fleet, old) => {
     fleet.world.after(SILENT_MS, () => old.crash());

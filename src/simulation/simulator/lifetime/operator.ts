@@ -43,7 +43,7 @@ function hasTakenSides({ fence, computer }: Host): boolean {
 
 /** Whether the members may rightly wait forever: some data is left, but perhaps not on a majority. */
 function mayBeStuck({ lost, hosts, current }: Fleet): boolean {
-  // Once the rolled-back member is fenced, both sides of a fork can be without a quorum.
+  // After a disk rollback has forked the log, fencing the rolled-back member can leave both sides without a quorum.
   const isForked = hosts.some(({ alarmed, fence }) => alarmed || fence?.kind === "forked");
   const isCopyOut = hosts.some(({ fence, excuses }) => fence !== null && excuses.has("copied"));
   if (isForked && isCopyOut && current?.leader === undefined) return true;
@@ -57,7 +57,10 @@ function closeEpisode(fleet: Fleet, cluster: LifetimeCluster): true {
   return true;
 }
 
-/** Every member must have every acknowledged write. Or else there is an alarm, and a directory that has the write. */
+/**
+ * Checks that every serving member has every acknowledged write. Only a disk rollback excuses a loss. If members can
+ * detect that loss, they must raise an alarm, and some data directory must still hold the write.
+ */
 async function checkWrites(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const due = [...cluster.writes];
   await fleet.pass(ROUND_MS);

@@ -10,7 +10,7 @@ import { settle } from "./operator.ts";
 import { Fleet } from "./fleet.ts";
 
 const MAX_EPISODES = 5;
-/** An episode, its repairs and a new bootstrap use fewer member ids than this. */
+/** The spare member ids needed to start another episode of faults. They also cover its repairs and a new bootstrap. */
 const IDS_PER_EPISODE = 25;
 
 interface Episode {

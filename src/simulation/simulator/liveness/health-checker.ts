@@ -1,6 +1,6 @@
 import { DishonestHealth } from "../violations.ts";
 
-/** Readiness may be wrong for this long. */
+/** How long a member's reported readiness may contradict its ability to serve before the run fails. */
 export const HONEST_WITHIN_MS = 10_000;
 
 /** What is known about one running voter at one moment. Times are 0 where they do not apply. */

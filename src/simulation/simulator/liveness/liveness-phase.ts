@@ -56,7 +56,7 @@ const BEGIN = {
   hungDisk({ voters, faults, random }: LivenessParts): void {
     faults.hang(random.pick(voters));
   },
-  /** Followers hang or die until no quorum is left. Those that hang still answer heartbeats. */
+  /** Kills followers or hangs their disks until no quorum is left. One with a hung disk still answers heartbeats. */
   noQuorum({ voters, faults, random, log }: LivenessParts): void {
     const followers = voters.filter(({ member }) => member?.leads !== true);
     followers.slice(0, Math.ceil(voters.length / 2)).forEach((computer, index) => {
@@ -67,7 +67,10 @@ const BEGIN = {
   },
 };
 
-/** A follower is down while the others take many large values. No link loses anything, so no value is sent twice. */
+/**
+ * Kills a follower, and writes many large values that it must catch up on. Also checks that the leader sends each value
+ * only once to each peer, since no link loses messages in this phase.
+ */
 async function buildBacklog({ voters, bounds, checker, log }: LivenessParts, observer: Observer): Promise<void> {
   const follower = voters.find(({ member }) => member?.leads === false);
   const leader = voters.find(({ member }) => member?.leads === true);

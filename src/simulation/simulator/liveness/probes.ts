@@ -13,7 +13,7 @@ export interface Probe {
   outcome: string | null;
 }
 
-/** No other client uses this key. */
+/** The key that the liveness probes write. No other simulated client uses it. */
 const KEY = keyFromText("probe");
 
 /** Sends a put of `bytes` bytes to a running member. */
