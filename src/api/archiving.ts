@@ -8,7 +8,7 @@ export const MAX_REPORTED_CHARS = 1_000;
 export const MAX_ARCHIVE_NAME_CHARS = 200;
 const ENTRY_HEAD_BYTES = 28;
 
-/** A chosen entry, with the position after it. */
+/** A chosen log entry, with the state's slot, revision and checksum after it was applied. */
 export interface LogEntry extends Position {
   readonly value: Uint8Array;
 }
@@ -60,7 +60,8 @@ export interface Archiving {
 }
 
 /**
- * The advice for the archive state `choose`: a person must decide whether restores should give this cluster's state.
+ * The advice for an archive that has a competing timeline. A person must decide whether restores should give this
+ * cluster's state, and if so run `command`.
  */
 export function chooseAdvice(command: string): string {
   const cause = "The archive holds another timeline, so a restore without options would not give this cluster's state.";

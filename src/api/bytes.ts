@@ -56,7 +56,7 @@ export function valueOf(value: unknown): Uint8Array {
   return bytes;
 }
 
-/** The fields of a `RangeName`, each checked by itself. */
+/** The decoded fields of a `RangeName`, before `rangeOfFields` has checked that they fit together. */
 export type RangeFields = Partial<Readonly<Record<"key" | "prefix" | "start" | "end", Uint8Array>>>;
 
 export function rangeFields(bytes: Check<Uint8Array>): Fields<RangeFields> {

@@ -23,8 +23,8 @@ export interface LockGuard extends Guard {
 }
 
 /**
- * Refuses the token 0, which an unset variable can produce. It would let the write through whenever nobody holds the
- * lock.
+ * Validates a fencing token. It refuses 0, which an unset variable can produce, because a write guarded by 0 would
+ * succeed whenever nobody holds the lock.
  */
 export const fencingToken = matching<number>(
   "the lock's fencing token, a positive integer",
@@ -70,7 +70,7 @@ export function commandOf(write: KeyWrite, { guard, prevRevision }: WriteConditi
   return { type: "transaction", transaction: guardTransaction(transactionOf(write, prevRevision), guard) };
 }
 
-/** The same write as a transaction. If its condition fails, it reads the key's revision. */
+/** Expresses a put or delete as a transaction. If `prevRevision` does not match, it reads the key's revision. */
 export function transactionOf(write: KeyWrite, prevRevision: number | null): Transaction {
   const { type, key } = write;
   const range = oneKey(key);
@@ -120,8 +120,9 @@ export function resultOfGuarded<T extends TransactionResult>(result: T, guard: L
 }
 
 /**
- * The result of the write in the transaction. `SYNOD_ERR_PRECONDITION` includes the key's revision, except on a retry,
- * because the stored result has no records.
+ * Extracts the put's or delete's result from a transaction built by `transactionOf`. If `prevRevision` did not match,
+ * throws `SYNOD_ERR_PRECONDITION` with the key's revision. A retry gets no revision, because the result that is stored
+ * for retries has no records.
  */
 function resultOfConditional(result: TransactionResult, { guard }: WriteConditions): OperationResult {
   const { succeeded, results } = resultOfGuarded(result, guard);

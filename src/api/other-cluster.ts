@@ -7,8 +7,8 @@ export const CLUSTER_HEADER = "synod-cluster";
 export const READY_HEADER = "synod-ready";
 
 /**
- * The refusal of a caller that names another cluster than the member's `own`, or null. Every empty cluster counts its
- * sessions and revisions from 1, so those numbers cannot tell two clusters apart.
+ * Returns an error if the cluster id in a request (`named`) differs from the member's (`own`), or else null. Session
+ * ids and revisions cannot reveal such a mix-up, because every new cluster counts them from 1.
  */
 export function otherCluster(named: string | null, own: string | null): SynodError | null {
   if (named === null || own === null || named === own) return null;

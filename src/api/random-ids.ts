@@ -8,7 +8,7 @@ export function randomLeaseId(): LeaseId {
   return id === 0n ? 1n : id;
 }
 
-/** A random number below 2^48, used to detect a retried grant. */
+/** A random number below 2^48, by which a retried lease grant recognizes the lease of its first attempt. */
 export function randomNonce(): number {
   return randomInt(2 ** 48 - 1);
 }

@@ -96,7 +96,7 @@ export interface Service {
    */
   backup(only?: "keyspace", consistency?: Consistency): Promise<Backup>;
 
-  /** Throws a `SynodError` if this member has no store, or none yet. */
+  /** The API for archivers, which copy the log. Throws a `SynodError` if this member has no store, or none yet. */
   archiving(): Archiving;
 
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */

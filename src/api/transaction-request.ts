@@ -82,10 +82,13 @@ export interface TransactionRequest<Value = string, Lease = string> {
   readonly else?: readonly Step<Value, Lease>[];
 }
 
-/** A request in the terms of the state machine. */
+/** A transaction request whose values may be bytes, and whose lease ids are bigints. */
 export type RawRequest = TransactionRequest<Bytes, LeaseId>;
 
-/** How bytes and lease ids are written. That is all that differs between the library and the HTTP API. */
+/**
+ * The parsers for bytes and lease ids in a transaction request. Only these differ between the client library and the
+ * HTTP API.
+ */
 export interface Notation {
   readonly bytes: Check<Uint8Array>;
   readonly lease: Check<LeaseId>;
@@ -151,7 +154,7 @@ function transactionSchema(guard: Check<unknown>, conditions: Check<unknown>, st
   return objectSchema({ guard, ...branches({ title: "Step", oneOf: [...steps, nested] }) }, []);
 }
 
-/** The check for the requests of the library. */
+/** Validates and converts a transaction that was passed to the client library. */
 const transactionRequest = transactionCheck({ bytes: bytesOf, lease: leaseId });
 
 /** Turns a request of the library into a transaction of the state machine. Throws `SYNOD_ERR_BAD_REQUEST`. */

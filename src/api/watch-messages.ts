@@ -38,7 +38,7 @@ const PUT = 1;
 const HAS_PREVIOUS = 2;
 const MINIMUM_CHANGE_BYTES = 13;
 
-/** `from` is null to begin with the next change. */
+/** The parameters of a watch request. If `from` is null, the watch begins with the next change. */
 export interface WatchOptions extends Omit<WatchQuery, "from"> {
   readonly from: HistoryPosition | null;
   /** Whether changes carry the previous record. */

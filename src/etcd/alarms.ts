@@ -61,7 +61,8 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
   if ((kind === undefined && type !== AlarmType.NONE) || action < AlarmAction.get || action > AlarmAction.deactivate)
     throw new EtcdError(Code.invalidArgument, "The request has an unknown action or type of alarm.");
   if (action === AlarmAction.get) {
-    // Skip catching up if a forked log has cut this member off from the quorum. It must still list its alarm.
+    // Catch up, so that the list of alarms is current. Skip that if a forked log has cut this member off from the
+    // quorum, because the member must still report its `CORRUPT` alarm.
     if (member.health().live || forksOf(member).length === 0) await member.catchUpIfPossible();
     return listedAlarms(member).filter((each) => kind === undefined || each.kind === kind);
   }

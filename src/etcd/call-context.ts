@@ -71,9 +71,9 @@ export class CallContext {
   }
 
   /**
-   * The leader can only merge renewals that have no etcd principal. Omitting the principal is safe even in a race with
-   * `auth enable`, because a renewal changes no key. But only a command with an etcd principal can renew an inherited
-   * lease.
+   * Renews a lease. While authentication is off, the command names no etcd principal (user), because the leader can
+   * batch only such renewals. That is safe even in a race with `auth enable`, as a renewal changes no key. A lease
+   * inherited through a restore or recovery needs a principal, so its renewal is sent again with one.
    */
   renew(id: LeaseId): Promise<{ readonly ttlMs: number }> {
     const command = { type: "renewLease", id } as const;
@@ -86,7 +86,8 @@ export class CallContext {
 
   #send<C extends Command>(bytes: Uint8Array, onOutcome?: (outcome: WriteOutcome) => void): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
-      // Reserved memory is released when the call ends. So stop waiting then, and let the caller drop its data.
+      // Stop waiting for the write when the call ends, so that the caller drops the data for which it reserved memory.
+      // That reservation ends with the call.
       if (this.#reservedBytes > 0) this.signal.addEventListener("abort", () => reject(this.signal.reason));
       this.service.write(bytes, (outcome) => {
         onOutcome?.(outcome);
@@ -111,8 +112,9 @@ export class CallContext {
   }
 
   /**
-   * Checks the permissions after the read, which may have waited for entries that revoke them. `convert` runs in the
-   * read's time slice, so its time counts, and no answer waits for it. It must not throw.
+   * Runs a read, and passes its result through `convert`, which must not throw. Permissions are checked after the read,
+   * because they may have been revoked while it waited. `convert` runs at once, in the read's time slice, so the
+   * scheduler counts its time and no unconverted result waits in memory.
    */
   readAndConvert<Q extends Query, T>(
     query: Q,

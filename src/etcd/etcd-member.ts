@@ -41,7 +41,10 @@ export interface EtcdHost {
   readonly attributes: MemberAttributes;
   /** Null unless this member runs under `synod etcd`. */
   readonly memberRules: MemberRules | null;
-  /** Whether this member still lacks the id or vote that `member add` reserved. Clients must never see another id. */
+  /**
+   * Whether this member still lacks the etcd id or the vote that `member add` reserved for it. It refuses clients
+   * meanwhile, so that they never see it under another id.
+   */
   joining(): boolean;
   readonly logins: Logins;
   warn(message: string): void;
@@ -140,14 +143,14 @@ export class EtcdMember {
   }
 
   /**
-   * A follower acknowledges a write when the leader does, which can be before it has applied the write itself. etcd's
-   * clients expect that a member never falls behind its own responses.
+   * Whether this member has told a client of a revision that it has not applied yet. That happens because a follower
+   * acknowledges a write as soon as the leader does. etcd's clients expect their next read to see that revision.
    */
   get lagsOwnResponses(): boolean {
     return this.#reportedRevision > this.host.revision();
   }
 
-  /** The header of a response that reports `revision` to a client. Equal headers in a row are the same object. */
+  /** The header of a response that reports `revision` to a client. The object is reused until a field changes. */
   header(revision = this.revision): ResponseHeader {
     this.#refresh();
     if (revision > this.#reportedRevision) this.#reportedRevision = revision;
@@ -179,8 +182,9 @@ export class EtcdMember {
   }
 
   /**
-   * Waits until this member may serve a read. A serializable read works without a quorum. With one, it sees every write
-   * that this member has acknowledged, even after a restart, when the WAL does not say which last votes were chosen.
+   * Waits until this member may serve a read. A serializable read needs no quorum. But if there is a leader, it waits
+   * to see every write that this member has acknowledged. That includes writes from before a restart, because the WAL
+   * does not say whether its last entries were chosen.
    */
   async catchUpFor(serializable: boolean): Promise<void> {
     if (!serializable) return this.catchUp();
@@ -213,8 +217,8 @@ export class EtcdMember {
     this.#hasLeader = leader !== null;
     this.#stale = !this.#hasLeader;
     if (cluster !== null) this.#cluster = shortId(cluster);
-    // The ballot of a failed campaign does not count as a term: clients distrust members that report a lower term than
-    // another did.
+    // Report a ballot as etcd's Raft term only once it has a leader. A failed campaign would put this member's term
+    // above the others', and clients distrust members that report a lower term than another did.
     if (!this.#hasLeader || ballot.round <= this.#term) return;
     this.#term = ballot.round;
     this.metrics.leadersSeen.inc();

@@ -2,7 +2,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { type Call, Code } from "../net/grpc/call.ts";
 import { EtcdError, etcdError } from "./errors.ts";
 
-/** How often to look for a leader. It is only the resolution of `electionMs`. */
+/** How often to check whether the member has a leader. The timeout itself is `electionMs`. */
 const CHECK_MS = 100;
 
 interface Monitored {
@@ -35,7 +35,7 @@ export class LeaderMonitor {
     return this.#failedChecks > 0 && this.#failedChecks * CHECK_MS > this.#electionMs() && !this.#member.hasLeader;
   }
 
-  /** Whether the member has not been ready since its start, and may be soon. */
+  /** Whether the member has never been ready since it started, but does not count as cut off from the leader yet. */
   get isStarting(): boolean {
     return !this.#wasReady && !this.isCutOff;
   }
@@ -46,9 +46,9 @@ export class LeaderMonitor {
   }
 
   /**
-   * The error for a call that needs a leader. On etcd's "no leader", the Go client abandons its watches instead of
-   * reconnecting. So only clients that ask for that error get it, and not from a member that is still starting: etcd
-   * would not have answered them yet.
+   * The error for a call that fails for lack of a leader. etcd's "no leader" makes the Go client abandon its watches.
+   * So a call gets it only if it asked for it (`WithRequireLeader`), and only once this member has had a leader,
+   * because etcd would not serve before that. Other calls get a plain `UNAVAILABLE`.
    */
   errorFor(call: Call): EtcdError {
     if (this.#hadLeader && requiresLeader(call)) return etcdError("no leader");

@@ -46,7 +46,10 @@ const MAX_STEP = 2 ** 32;
 
 let last = randomLeaseId();
 
-/** Ids ascend, so that leases with the same expiry are listed oldest first. Random steps make them hard to guess. */
+/**
+ * Generates a lease id. Ids ascend, so that leases with the same expiry are listed oldest first, and they do so by
+ * random amounts, so that they are hard to guess.
+ */
 function nextLeaseId(): LeaseId {
   last += BigInt(randomInt(1, MAX_STEP));
   if (last > MAX_ID) last = randomLeaseId();
@@ -107,7 +110,10 @@ async function list(_request: unknown, context: CallContext): Promise<object> {
   return [encode(LEASES_RESPONSE, { header }), ...parts, encode(LEASES_RESPONSE, { leases: idsOf(page.leases) })];
 }
 
-/** As in etcd, a user may list the leases only if it may read all their keys. Each read checks its own result. */
+/**
+ * Throws unless the user may read all keys of these leases, as etcd demands for listing leases. Reading the keys is
+ * enough, because `context.read` checks the permissions for each result.
+ */
 async function requireReadableKeys(context: CallContext, leases: readonly LeaseStatus[]): Promise<void> {
   if (context.callAuth.checkRange(ALL_KEYS) === null) return;
   for (const { id } of leases) {
@@ -118,7 +124,7 @@ async function requireReadableKeys(context: CallContext, leases: readonly LeaseS
   }
 }
 
-/** As in etcd, the lease that expires first comes first. This holds only within one page. */
+/** The ids of one page of leases, soonest expiry first as in etcd. That order does not hold across pages. */
 function idsOf(leases: readonly LeaseStatus[]): object[] {
   return leases.toSorted((a, b) => a.remainingMs - b.remainingMs).map(({ id }) => ({ ID: fromLeaseId(id) }));
 }

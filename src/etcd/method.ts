@@ -77,7 +77,7 @@ export function serverStream<Request>(
   return method;
 }
 
-/** Empties a list of parts, so that a waiting generator does not keep them. */
+/** Sends a response. If it is a list of encoded parts, empties the list, so that its producer does not retain them. */
 function send(call: Call, type: Type, response: Response): void {
   if (Array.isArray(response)) call.send(...(response.splice(0) as Uint8Array[]));
   else call.send(encode(type, response));
@@ -188,7 +188,8 @@ class OneRequest<Request> implements Stream<Request> {
     const { call, signal } = this.#context;
     const bytes = this.#bytes;
     if (bytes === null) return;
-    // Keep the request's memory charged: the transport stops at the first response, but the generator still holds it.
+    // Keep the request's bytes charged to the connection while the generator of responses holds them. The transport
+    // stops charging for them at the first response.
     call.account.hold(bytes);
     try {
       for await (const response of responses) {

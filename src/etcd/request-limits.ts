@@ -16,7 +16,10 @@ export interface RequestOptions {
  */
 export interface RequestLimits {
   readonly bytes: number;
-  /** The transport's limit is higher, so that a slightly oversized request gets the error that clients expect. */
+  /**
+   * The transport's size limit for a message. It exceeds the limit for a request, so that a slightly oversized request
+   * gets the etcd error that clients expect.
+   */
   readonly messageBytes: number;
   readonly fields: number;
   readonly transaction: TransactionLimits;

@@ -19,7 +19,7 @@ export function checkProtobufFields(type: Type, bytes: Uint8Array, maxFields = L
       const tag = reader.uint32();
       const nested = (tag & 7) === LENGTH_DELIMITED && message.type.fieldsById[tag >>> 3]?.resolvedType;
       if (nested instanceof protobuf.Type) messages.push({ type: nested, bytes: reader.bytes() });
-      // A packed list has up to one number for each byte.
+      // Count each byte of a packed list of enums as a field, because each byte can be one value.
       else if (nested instanceof protobuf.Enum) fields += reader.bytes().length;
       else reader.skipType(tag & 7);
       if (++fields > maxFields) throw tooManyFields(type);

@@ -41,7 +41,7 @@ async function* snapshot(_request: unknown, context: CallContext): AsyncIterable
   }
 }
 
-/** `wanted` is a revision, or 0 for the current one. */
+/** Serves `Hash` and `HashKV`: hashes the keys and their history up to revision `wanted`, or up to now if it is 0. */
 async function hash(wanted: number, context: CallContext): Promise<object> {
   const job = await Export.start(context);
   const keys = job.backup.keyspace.store;
@@ -100,7 +100,7 @@ class Export {
     return this.#job.taskQueue.call(() => this.#step(items));
   }
 
-  /** Throws if the frozen state may no longer be read. */
+  /** Runs one step of the snapshot or hash. Throws if the export has ended, or its state may no longer be read. */
   #step<T, Result>(steps: Iterator<T, Result, undefined>): IteratorResult<T, Result> {
     if (this.#ended) throw etcdError("request timed out");
     this.backup.checkMemory();

@@ -7,9 +7,12 @@ import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 import { countOperations } from "../store/transactions/check.ts";
 
 const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
-/** The most transaction steps in a session's window. At `MAX_SESSION_WINDOW`, it would refuse all clients' writes. */
+/**
+ * The most steps that a session's unacknowledged transactions may have in total. It stays below `MAX_SESSION_WINDOW`,
+ * at which the cluster would refuse the writes of all clients that share the session.
+ */
 const MAX_STEPS = MAX_SESSION_WINDOW - WINDOW;
-/** A session is replaced long before the cluster could end it for being idle. */
+/** The age at which the member replaces its session, long before the cluster could end it for being idle. */
 const MAX_AGE_MS = DEFAULT_STATE_LIMITS.sessionIdleMs / 2;
 /** These errors mean that the session has ended, or that someone else has used it. */
 const BROKEN: ReadonlySet<ErrorCode> = new Set([
@@ -25,7 +28,7 @@ const BROKEN: ReadonlySet<ErrorCode> = new Set([
 export class WriteSession {
   /** Marks the completed writes above `#acknowledged`, by sequence number modulo the window. */
   readonly #completed = new Uint8Array(WINDOW);
-  /** The steps of the transactions above `#acknowledged`, in the same order. `#allSteps` is their sum. */
+  /** The step count of each unacknowledged write, by sequence number modulo `WINDOW`. `#allSteps` is their sum. */
   readonly #steps = new Uint32Array(WINDOW);
   #allSteps = 0;
   readonly #timer = setTimeout(() => this.#retire(), MAX_AGE_MS).unref();
@@ -46,7 +49,10 @@ export class WriteSession {
     return this.#retired;
   }
 
-  /** The token for one write. While the session is opening or its window is full, the write gets only one attempt. */
+  /**
+   * Returns the retry token that deduplicates one write. While the session is opening, or has too many unacknowledged
+   * writes, it returns `NO_RETRY`, and the write gets only one attempt.
+   */
   begin(command: Command): RetryToken {
     if (this.#id === null || this.#sequence - this.#acknowledged >= WINDOW) return NO_RETRY;
     const steps = command.type === "transaction" ? countOperations(command.transaction) : 0;
@@ -57,7 +63,7 @@ export class WriteSession {
     return { kind: "session", session: this.#id, sequence: this.#sequence, acknowledged: this.#acknowledged };
   }
 
-  /** Call it once for each token. */
+  /** Marks a write as completed, so that later writes acknowledge its result. Call it once for each `begin`. */
   end(token: RetryToken, outcome: WriteOutcome): void {
     if (token.kind !== "session") return;
     if ("type" in outcome && outcome.type === "refused" && BROKEN.has(outcome.code)) this.#retire();

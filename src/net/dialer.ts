@@ -24,7 +24,10 @@ export interface Route {
  */
 export const ANY_CERTIFICATE: Route = { tls: () => ({ rejectUnauthorized: false, minVersion: "TLSv1.3" }) };
 
-/** Begins to connect. A refused socket fails with a `SynodError` before other listeners hear of its handshake. */
+/**
+ * Opens a TCP, Unix or TLS socket. If `refusalOf` distrusts the server, the socket is destroyed with a `SynodError`
+ * before the caller's "secureConnect" listeners run.
+ */
 export function connect(url: URL, { lookup = clientLookup, unix = false, tls }: Route = {}): Socket {
   const isSecure = url.protocol === "https:" || url.protocol === "wss:";
   const [host, port] = [hostOf(url), Number(url.port || (isSecure ? 443 : 80))];

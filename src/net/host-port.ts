@@ -1,7 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 
 export interface HostPort {
-  /** Without the brackets around an IPv6 address. */
+  /** A host name or an IP address. An IPv6 address has no brackets here. */
   readonly host: string;
   readonly port: number;
 }

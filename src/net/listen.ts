@@ -17,7 +17,7 @@ export async function listenOn<Address extends ListenAddress>(server: Server, ad
   const given: ListenAddress = address;
   try {
     if ("path" in given) await removeStaleSocket(given.path);
-    // `[::]` stands for all addresses. Without a host, Node does the same, and it also works in a kernel without IPv6.
+    // For `[::]`, pass no host. Node then listens on all addresses too, but also works on a kernel without IPv6.
     await once(server.listen("path" in given || given.host !== "::" ? given : { port: given.port }), "listening");
     return "path" in given ? address : { ...address, port: (server.address() as AddressInfo).port };
   } catch (error) {

@@ -110,5 +110,5 @@ function asSocketOption(find: (host: string) => Promise<readonly string[]>): Loo
 
 const CLIENT_NAMES = new NameLookup();
 
-/** The `lookup` option for the sockets of all clients in this process. Each of them has its own time limit. */
+/** The DNS `lookup` option for all client sockets. It has no timeout, because each client has its own. */
 export const clientLookup = asSocketOption((host) => CLIENT_NAMES.search(host, Infinity));

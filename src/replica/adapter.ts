@@ -22,7 +22,8 @@ export const COMMAND = { start: 1, execute: 2, shrink: 3, openSession: 4 };
 export type UserResult = Refusal | { readonly type: "applied"; readonly outcome: Uint8Array };
 
 /**
- * The size that a session counts for the result of any rejected command, in units of 64 bytes. The largest one fits.
+ * The fixed size, in units of 64 bytes, that a rejected command's result counts toward its session's limit. It covers
+ * the longest error description.
  */
 const REJECTION_PARTS = 32;
 /** Members compare state hashes this long after a change, times the state's size in MB, so that hashing stays cheap. */
@@ -88,7 +89,7 @@ export class UserState extends ReplicatedState<UserResult> {
     return this.#table.started;
   }
 
-  /** See `State.read`. */
+  /** Runs `look` on a throwaway draft of the user's state, and returns a copy of its result. */
   read<T>(look: (draft: unknown) => T): T {
     return this.#table.state.read(look);
   }
@@ -122,8 +123,8 @@ export class UserState extends ReplicatedState<UserResult> {
     const reader = new ByteReader(command);
     const code = reader.u8();
     if (code === COMMAND.start) return this.#start(reader.u32(), decode(reader));
-    // Sessions are opened through a code of our own, because a full cluster refuses the engine's `openSession`. Without
-    // a session, nobody could send the command that shrinks the state.
+    // Open sessions with a command code of our own, because a cluster that is out of space refuses the engine's
+    // `openSession`. Without a session, nobody could send a command that shrinks the state.
     if (code === COMMAND.openSession)
       return this.executeEngineCommand(encodeEngineCommand({ type: "openSession" }), ANYBODY);
     if (code !== COMMAND.execute && code !== COMMAND.shrink) throw new DecodeError(`unknown command code ${code}`);
@@ -138,7 +139,10 @@ export class UserState extends ReplicatedState<UserResult> {
     return this.remember(this.#ended(outcome));
   }
 
-  /** The initial state comes from the log, because a later release may replay that log with another `initial`. */
+  /**
+   * Applies the `start` command, which sets the initial state once. That state travels in the log, because a later
+   * release of the user's machine may have another `initial`, and must still replay to the same result.
+   */
   #start(version: number, initial: unknown): UserResult {
     if (!this.started) {
       if (version > this.version) return RESULTS.refusal("SYNOD_ERR_UPDATING");

@@ -36,7 +36,7 @@ export class Retrier {
     this.#clock = clock;
   }
 
-  /** `bytes` is the memory that the call holds. */
+  /** Calls `attempt` until the call ends. `bytes` is the call's memory, which counts toward a limit for all calls. */
   run<T>(
     { timeoutMs = DEFAULT_REPLICA_TIMEOUT_MS, signal }: WaitOptions,
     bytes: number,

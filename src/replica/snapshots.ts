@@ -16,7 +16,10 @@ export interface MachineObserver {
 }
 
 const RECORD_KIND = 2;
-/** The second byte of a record. `whole` says that the state itself follows, in place of any parts before it. */
+/**
+ * The types of snapshot record, stored in the second byte. `whole` means that the state follows in the built-in format,
+ * and that any earlier output of `snapshots.save` is discarded.
+ */
 const RECORD = { fragment: 0, lastFragment: 1, whole: 2 };
 /** Encoded data is split into fragments of this size, because one string can exceed the size of a snapshot record. */
 const FRAGMENT_BYTES = 256 * 1024;

@@ -10,7 +10,7 @@ export const ALARM_KINDS = ["NOSPACE", "CORRUPT"] as const;
 /** One of etcd's alarms. It stops writes on the etcd ports of all members, until somebody disarms it. */
 export interface Alarm {
   readonly kind: (typeof ALARM_KINDS)[number];
-  /** Only a label, as in etcd: no member needs to have this id. A signed 64-bit number. */
+  /** The etcd id of the member that the alarm is about, as a signed 64-bit number. As in etcd, it need not exist. */
   readonly member: bigint;
 }
 

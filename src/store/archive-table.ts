@@ -9,7 +9,8 @@ export interface ArchiveWatermark {
   /** The archive's name. A command with the empty name forgets all archives. */
   readonly name: string;
   /**
-   * Orders the reports, so that a late or repeated one is ignored. It exceeds every version that its sender has seen.
+   * Orders the archiver's reports, so that a late or repeated one is ignored. The sender picks a version above all that
+   * it has seen.
    */
   readonly version: number;
   /** The archiver still needs the log above this slot. */

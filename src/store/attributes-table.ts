@@ -8,7 +8,10 @@ import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 export interface AttributesEntry {
   /** The id that etcd's clients see, as 16 hex digits. */
   readonly etcdId: string;
-  /** Null while the entry is a reservation. It is set only once (rule 13, lost disk, new member). */
+  /**
+   * synod's id of the member. Null from `member add` until a process claims the entry, and never changed afterward
+   * (rule 13, lost disk, new member).
+   */
   readonly memberId: string | null;
   /** Whether the leader promotes the member as soon as it has caught up. */
   readonly autoPromote: boolean;

@@ -9,7 +9,7 @@ interface CommandTraits {
   readonly code: number;
   /** The first state version that knows it. A new command needs a new version (rule 25a, rolling updates). */
   readonly since: number;
-  /** The type of its result, unless the state machine refuses it. Each command has a type of its own. */
+  /** The type of the command's result, unless the state machine refuses it. No two commands share a result type. */
   readonly result: Exclude<Result["type"], "refused" | "denied">;
   /**
    * Whether the command can make the state larger. For transactions, `commands-that-grow.ts` also inspects the
@@ -132,13 +132,13 @@ export const COMMANDS = {
     metric: "alarm",
   },
   setForkAlarm: { ...ENGINE_COMMANDS.setForkAlarm, since: 1, result: "forkAlarmSet", metric: "alarm" },
-  // Code 14 is `ETCD_PRINCIPAL_CODE`, and 15 is `OWNER_CODE`.
+  // Codes 14 and 15 are skipped, because `ETCD_PRINCIPAL_CODE` and `OWNER_CODE` use them for a command's prefixes.
   swapAttributes: {
     code: 16,
     since: 1,
     result: "attributesOffered",
-    // The table of member attributes is bounded, and a member with a full disk must stay replaceable (rule 15, full
-    // disk).
+    // Allowed even when space has run out, because the table of member attributes is bounded, and a member with a full
+    // disk must stay replaceable (rule 15, full disk).
     growsState: false,
     repeatable: "always",
     sender: "etcdPort",

@@ -25,9 +25,9 @@ import { type ArchiveWatermark, watermarkOf, writeWatermark } from "./archive-ta
 export type RetryToken =
   /** No deduplication: a repeated write is executed again. */
   | { readonly kind: "none" }
-  /** By a random key from the client, for a limited time (`StateLimits.idempotencyWindowMs`). */
+  /** Deduplicates by the client's idempotency key, for a limited time (`StateLimits.idempotencyWindowMs`). */
   | { readonly kind: "key"; readonly key: string }
-  /** By a sequence number within a session. */
+  /** Deduplicates by the write's sequence number within a client session. */
   | ({ readonly kind: "session" } & SessionToken);
 
 /**

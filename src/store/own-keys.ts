@@ -17,7 +17,10 @@ export interface DataRange extends KeyRange {
   readonly dataOnly?: true;
 }
 
-/** Whether synod's client keeps this key for itself. Only the key can tell, because a deletion has no record. */
+/**
+ * Whether synod's client created this key for a lock or a scheduled job. The test uses only the key's name, because a
+ * deletion has no value or lease to look at.
+ */
 export function isOwnKey(key: Uint8Array): boolean {
   return suffixEndsAt(key, key.length) && OWN_ENDING.test(byteStringOf(key.subarray(-LONGEST_ENDING)));
 }

@@ -102,7 +102,7 @@ function* shortlist(items: readonly RangeItem[], order: RangeOrder, limit: numbe
 /** The first `limit` items in this order. They come in key order, and ties stay in it. */
 export function* best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
   const { by, descending } = order;
-  // The items are in key order already. Sorting long keys again could take seconds, which no budget accounts for.
+  // Skip sorting by key, because the items are in key order already. With long keys, a sort could take seconds.
   if (by === "key") return (descending ? items.toReversed() : items).slice(0, limit);
   const costOf = (item: RangeItem): number => 1 + (by === "value" ? item.value.length >> 4 : 0);
   return yield* partialSort(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);

@@ -39,7 +39,7 @@ export interface RangeOrder {
 }
 
 export interface ReadRange extends DataRange {
-  /** Treats keys without a lease as absent, and never visits them. It does not go with `dataOnly`. */
+  /** Treats keys without a lease as absent, and never visits them. It cannot be combined with `dataOnly`. */
   readonly leasedOnly?: true | undefined;
 }
 
@@ -55,13 +55,13 @@ export interface RangeQuery extends ReadRange {
   /** By default, items are sorted by key. */
   readonly order?: RangeOrder;
   /**
-   * Makes `count` meaningless. Counting a past revision takes a scan, which further pages need not repeat. It works
-   * only inside a member: neither the client protocol nor a command carries it.
+   * Skips counting the range's keys, so the result's `count` is meaningless. Counting at a past revision takes a scan,
+   * which later pages need not repeat. Neither the client protocol nor a command carries this option.
    */
   readonly skipsCount?: true;
   /**
-   * Also reads a compacted revision that this member still holds. It needs `skipsCount`, and likewise works only inside
-   * a member.
+   * Allows reading a compacted revision that this member still holds in memory. It needs `skipsCount`. Neither the
+   * client protocol nor a command carries this option.
    */
   readonly readsHeld?: true;
 }

@@ -110,7 +110,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#store.history;
   }
 
-  /** Estimates the weight of an encoded command in this state; see `weightOf`. Small, simple writes have none. */
+  /** Estimates how much more work a command causes than a simple write, so that the leader can pace its proposals. */
   override weigh(bytes: Uint8Array): number {
     return weightOfCommand(this.#store, bytes);
   }
@@ -224,7 +224,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#store.reclaim(maxSteps);
   }
 
-  /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
+  /** A state at the same log position, without keys. It keeps etcd's users, so that the etcd port stays protected. */
   override emptied(): StoreState {
     const { attributes, users, tokens } = this.#tables;
     const tables = { ...createTables(this.limits, this.revision), attributes, users, tokens };

@@ -8,8 +8,8 @@ const CONFIG_FILE = "/opt/bitnami/etcd/conf/etcd.yaml";
 const YES = /^(1|yes|true)$/i;
 
 /**
- * Follows the start script of Bitnami's image, whose users give no command. That script demands a root password or
- * ALLOW_NONE_AUTHENTICATION, so these tell its users from those of etcd's own image.
+ * Applies the rules of the start script in Bitnami's etcd image, whose users give no command. We recognize those users
+ * by a root password or ALLOW_NONE_AUTHENTICATION, because that script demands one of the two.
  */
 export function followBitnami(given: Given, env: NodeJS.ProcessEnv): void {
   for (const variable of ["ETCD_START_FROM_SNAPSHOT", "ETCD_DISASTER_RECOVERY"])

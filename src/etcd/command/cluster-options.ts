@@ -41,7 +41,7 @@ export function belongsToCluster(data: string): boolean {
   return existsSync(join(data, BOOTSTRAP_FILE));
 }
 
-/** The peer URLs of each member. A name that the list repeats has several. */
+/** The peer URLs in `--initial-cluster`, by member name. A name that appears more than once has several URLs. */
 function initialCluster(given: Given, name: string): Map<string, string[]> {
   const members = listedMembers(given);
   const advertised = ownPeerUrls(given, name);

@@ -12,7 +12,7 @@ const SECTIONS = new Map<string, (key: string) => string>([
   ["socket-options", (key) => `socket-${key}`],
   ["discovery-config", (key) => `discovery-${key.replace("username", "user")}`],
 ]);
-/** The parts of a section that have keys of their own. */
+/** Matches the nested sections of etcd's configuration file, such as `discovery-config.client.auth`. */
 const SUBSECTION = /^discovery-config\.client(\.secure|\.auth)?$/;
 
 /**
@@ -47,7 +47,7 @@ function mayProtect(key: string, value: unknown): boolean {
 
 function parseYaml(path: string): unknown {
   try {
-    // etcd's sample file ends a list with a bracket right below its key. Strict YAML wants it further in.
+    // Indent closing brackets. etcd's sample file puts one in the same column as its key, which strict YAML refuses.
     const text = readFileSync(path, "utf8").replaceAll(/^ *[\]}]/gm, " $&");
     const documents = loadAll(text).filter((document) => document !== null);
     if (documents.length > 1) throw new Error("it has several YAML documents");
@@ -85,6 +85,6 @@ function asFlagValue(name: OptionName, value: unknown): string {
   const { kind } = OPTIONS[name];
   const text = String(value);
   if (kind === "duration" && typeof value === "number") return `${text}ns`;
-  // etcd reads YAML 1.1, which has more words for true and false.
+  // Accept words such as "yes" and "off" as booleans, because etcd reads YAML 1.1, which allows them.
   return kind === "boolean" ? text.replace(/^(y|yes|on)$/i, "true").replace(/^(n|no|off)$/i, "false") : text;
 }

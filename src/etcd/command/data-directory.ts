@@ -6,7 +6,10 @@ import { dialAddress } from "./urls.ts";
 import { IDENTITY_FILE, join } from "../../engine/storage/directory/directory-layout.ts";
 import { isMemberName } from "../../paxos/ids.ts";
 
-/** Throws for a wrong directory. Call it before a log file or a certificate can be written into the directory. */
+/**
+ * The path of the data directory. Throws if it holds etcd's data, or if synod's data is in a subdirectory. Call this
+ * before a log file or a certificate can be written there.
+ */
 export function dataDir(given: Given, name: string): string {
   const data = given.text("data-dir") ?? `${name}.etcd`;
   refuseDirectoryAboveData(data, "--data-dir");

@@ -10,7 +10,7 @@ Examples:
   synod etcd --config-file etcd.yaml
 `;
 
-/** Go's flags have another syntax than commander's, so this command reads its arguments itself. */
+/** Defines `synod etcd`. It parses its arguments itself, because Go's flag syntax differs from commander's. */
 export function etcdCommand(): Command {
   return new Command("etcd")
     .description("run one member with etcd's flags, variables or configuration file")

@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { findOption, Given, suggestion } from "./given-options.ts";
 import { OPTIONS } from "./option-table.ts";
 
-/** Go's syntax: one or two dashes, and a switch takes a value only after `=`. */
+/** Parses flags in Go's syntax: one or two dashes, and a boolean flag takes a value only after `=`. */
 export function readFlags(args: readonly string[]): Given {
   if (args[0] === "gateway" || args[0] === "grpc-proxy")
     throw badRequest(`synod has no ${args[0]}. Run it with etcd's own program.`);
@@ -17,7 +17,8 @@ export function readFlags(args: readonly string[]): Given {
     const name = findOption(written);
     if (name === undefined) throw badRequest(`The flag --${written} is unknown.${suggestion(written)}`);
     const text = inline ?? (OPTIONS[name].kind === "boolean" ? "true" : rest.shift());
-    // Go would take the next flag as the value, and an unset shell variable could so swallow --client-cert-auth.
+    // Unlike Go, never take the next flag as a value. Otherwise `--name $UNSET --client-cert-auth` would silently lose
+    // its second flag.
     if (text === undefined || (inline === undefined && isFlag(text))) throw badRequest(`--${written} needs a value.`);
     given.set(name, text, `--${written}`);
   }

@@ -32,7 +32,7 @@ export class Given {
   /** The member logs these sentences as warnings when it starts. */
   readonly warnings: string[] = [];
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST`. As in Go, the last value counts. */
+  /** Parses and stores an option's value. As in Go, the last value wins. Throws `SYNOD_ERR_BAD_REQUEST`. */
   set(name: OptionName, text: string, source: string): void {
     const { kind } = OPTIONS[name];
     const value = parseValue(kind, text);

@@ -63,7 +63,7 @@ function loginOptions(given: Given): Partial<NodeOptions> {
   });
 }
 
-/** systemd puts standard error into its journal. */
+/** The file descriptor for each special name in `--log-outputs`. systemd puts standard error into its journal. */
 const STREAMS = new Map(
   Object.entries({ stdout: 1, "/dev/stdout": 1, stderr: 2, "/dev/stderr": 2, default: 2, "systemd/journal": 2 }),
 );

@@ -167,7 +167,7 @@ export const OPTIONS = {
   "discovery-keepalive-timeout": refused("duration", NO_DISCOVERY),
   discovery: refused("text", NO_DISCOVERY),
   "discovery-proxy": refused("text", NO_DISCOVERY),
-  // etcd's sample file sets this one, although it uses no discovery.
+  // Ignored instead of refused, because etcd's sample configuration file sets it without using discovery.
   "discovery-fallback": needless("text", NO_DISCOVERY),
 
   // Only in older releases of etcd

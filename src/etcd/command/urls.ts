@@ -8,7 +8,10 @@ import type { OptionName } from "./option-table.ts";
  */
 const UNIX_URL = /^unixs?:\/\/([a-z][a-z\d._-]*:[1-9]\d*)$/;
 
-/** The host:port of a peer URL. Throws `SYNOD_ERR_BAD_REQUEST`. The class `URL` would drop the ports 80 and 443. */
+/**
+ * The host:port of a peer URL. It avoids the class `URL`, which would drop the ports 80 and 443. Throws
+ * `SYNOD_ERR_BAD_REQUEST`.
+ */
 function addressIn(option: OptionName, url: string): string {
   const [, address = ""] = /^https?:\/\/([^/]*)$/.exec(url) ?? UNIX_URL.exec(url) ?? [];
   if (parseHostPort(address) !== null) return address;

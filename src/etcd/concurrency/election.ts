@@ -54,7 +54,10 @@ async function leader({ name }: WithName, context: CallContext): Promise<object>
   return { header: context.member.header(revision), kv: keyValue(items[0].key, items[0]) };
 }
 
-/** Reports each leader and each value that it proclaims, in order. After a compaction, it skips to the current one. */
+/**
+ * Serves `Election.Observe`: streams each leader of the election, and each value that it proclaims, in order. If that
+ * history has been compacted, it skips to the current leader.
+ */
 async function* observe({ name }: WithName, context: CallContext): AsyncIterable<object> {
   const queue = queueOf(name);
   checkRange(queue);
@@ -71,8 +74,8 @@ async function* observe({ name }: WithName, context: CallContext): AsyncIterable
 }
 
 /**
- * Reads the first contender at `revision`, or at the current revision if `revision` is 0 or compacted. The result
- * includes the revision that was read.
+ * Reads the election's leader, which is the oldest key in `queue`, at `revision`. If `revision` is 0 or compacted, it
+ * reads the current one. The result includes the revision that was read.
  */
 async function readHead(context: CallContext, queue: KeyRange, revision: number): Promise<RangeResult> {
   const order = { by: "createRevision", descending: false } as const;

@@ -14,7 +14,7 @@ import type { CallContext } from "../call-context.ts";
 
 // Locks and elections are the same queue: keys under `name/`, ordered by their create revision.
 
-/** A place in the queue. */
+/** The key with which a client holds, or waits for, a lock or an election. */
 export interface Contender {
   readonly key: Uint8Array;
   readonly createRevision: number;

@@ -42,7 +42,7 @@ async function put(request: PutRequest, context: CallContext): Promise<object> {
     value.length > MAX_VALUE_BYTES
   )
     return run(context, operation);
-  // A plain put is cheaper than a transaction on every member.
+  // Send a simple put as a `put` command, because members apply that more cheaply than a transaction.
   const { revision } = await context.write({ type: "put", key, value, prevRevision: null, retry: NO_RETRY });
   return { header: context.member.header(revision) };
 }
@@ -73,9 +73,9 @@ function txn(request: TxnRequest, context: CallContext): Promise<object> {
 }
 
 /**
- * Replaces each revision below `lowest` with one that the store never reaches, and returns whether there was any. The
- * read then fails only if its branch runs, as in etcd, which refuses a negative revision as compacted. etcd accepts
- * only -1, until the first compaction.
+ * Replaces each read's revision that is below `lowest` with one that the store never reaches, and returns whether there
+ * was any. Such a read then fails only if its branch runs, as in etcd. etcd refuses negative revisions as compacted,
+ * except for -1 before the first compaction.
  */
 function replaceNegativeRevisions({ success, failure }: TxnRequest, lowest: number): boolean {
   let found = false;

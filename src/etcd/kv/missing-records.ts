@@ -22,12 +22,12 @@ interface Step {
   readonly result: OperationResult;
 }
 
-/** Whether the state left out records because of their size. */
+/** Whether the state machine left key-value records out of a transaction's result, because they were too large. */
 export function lacksRecords(transaction: Transaction, outcome: TransactionResult): boolean {
   return stepsOf(transaction, outcome).some(isIncomplete);
 }
 
-/** The records of each step that asked for some, by its result. */
+/** For each step of a transaction that returns records, maps its result to a reader of them from the history. */
 export async function findRecords(
   context: CallContext,
   transaction: Transaction,
@@ -82,7 +82,7 @@ export class StepRecords {
     this.#findParts = findParts;
   }
 
-  /** Yields the `parts` of each chunk. */
+  /** Reads the step's records in chunks, and yields each chunk as converted by `convert`. */
   async *chunks<T extends { readonly length: number }>(convert: Convert<T>): AsyncGenerator<T[], void, undefined> {
     const { order, ...unsorted } = this.#query;
     const parts = order === undefined ? await this.#findParts() : (this.#sorted ??= await this.#sort(order));

@@ -14,7 +14,7 @@ interface Bound {
   readonly side: keyof Span;
 }
 
-/** The span of each range. Only the spans of one call can be compared. */
+/** Converts key ranges to `Span`s, for cheap overlap tests. Spans from different calls cannot be compared. */
 export function* spansOf(ranges: readonly KeyRange[]): Steps<Span[]> {
   const [starts, ends]: [Bound[], Bound[]] = [[], []];
   for (const range of ranges) {
@@ -23,7 +23,7 @@ export function* spansOf(ranges: readonly KeyRange[]): Steps<Span[]> {
     if (!isToTheEnd(range)) ends.push({ key: isOneKey(range) ? keyAfter(range.start) : range.end, span, side: "to" });
     yield;
   }
-  // Ties keep their order, so a range ends before another one starts at the same key.
+  // List the ends before the starts. The sort is stable, so ranges such as [a, b) and [b, c) do not overlap.
   const sorted = yield* partialSort(
     [...ends, ...starts],
     Infinity,

@@ -10,7 +10,7 @@ export const FIRST_CHUNK_ITEMS = 10;
 /** Reading and encoding a chunk takes about a millisecond (rule 26, bounded work). */
 const CHUNK_ITEMS = 500;
 const CHUNK_BYTES = 256 * 1024;
-/** While memory is short, chunks are so small that no transport refuses them. */
+/** The size of a range's chunks while memory is short. Neither gRPC nor the gateway refuses a message this small. */
 const TIGHT_CHUNK_BYTES = 8 * 1024;
 
 /** The unread part of a range in key order. It holds no records, so it costs nothing while a client is slow. */

@@ -14,7 +14,7 @@ interface ReadOnly extends Transaction {
   readonly failure: readonly RangeOperation[];
 }
 
-/** As in etcd, a nested transaction counts as a write. */
+/** Whether both branches have only range reads. As in etcd, a nested transaction counts as a write. */
 export function isReadOnly(transaction: Transaction): transaction is ReadOnly {
   const { success, failure } = transaction;
   return success.every(({ type }) => type === "range") && failure.every(({ type }) => type === "range");

@@ -45,7 +45,10 @@ function toFilter(request: Proto.RangeRequest): RevisionFilter | null {
   return { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
 }
 
-/** Converts a filter such as `max_mod_revision`. A negative one excludes every key, so it becomes 1, which does too. */
+/**
+ * Converts an upper bound such as `max_mod_revision`. A negative bound excludes every key. It becomes 1, which has the
+ * same effect, because the first write has revision 2.
+ */
 function toMaximum(revision: Long): number {
   return revision.isNegative() ? 1 : toCount(revision);
 }
@@ -96,7 +99,7 @@ function toCompare(request: Proto.CompareRequest): Compare {
   return { start, end, relation, target, operand: toCount(operand) };
 }
 
-/** A comparison with a fixed outcome. Needed because the state machine does not support negative operands. */
+/** A compare that is always true or always false. It replaces one with a negative operand, which the store lacks. */
 function constant(range: KeyRange, holds: boolean): Compare {
   return { ...range, relation: "less", target: "version", operand: holds ? Number.MAX_SAFE_INTEGER : 0 };
 }

@@ -32,8 +32,8 @@ const ENCODERS: Readonly<Record<"range" | "delete" | "put", Convert<Uint8Array>>
 type Part = Uint8Array | { readonly length: number; read(): AsyncIterable<Uint8Array[]> };
 
 /**
- * The response to a write whose records come from the history. It takes little memory, however large it is. As for a
- * long range, the records are read twice: to measure them, and as the client takes them.
+ * Streams the response to a write, and reads its key-value records from the MVCC history, so that even a huge response
+ * takes little memory. The records are read twice: to compute the message's length, and then to send them.
  */
 export async function streamedResult(
   { job }: CallContext,

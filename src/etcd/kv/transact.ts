@@ -62,7 +62,7 @@ export function failAfter({ revision, succeeded }: TransactionResult): (error: u
   };
 }
 
-/** The oldest revision that a step may read, at most `oldest`. */
+/** The oldest revision that any range read in the transaction names, or `oldest` if that is lower. */
 function oldestRead({ success, failure }: Transaction, oldest: number): number {
   for (const step of [...success, ...failure]) {
     if (step.type === "transaction") oldest = oldestRead(step, oldest);

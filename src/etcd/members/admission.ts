@@ -20,12 +20,13 @@ export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, member
 }
 
 /**
- * Takes the next steps that turn a reservation into a member (rule 17, learner first). Each step is durable and can be
- * repeated, so the next leader resumes. The cluster calls the new member, so no outsider can ask to join.
+ * Takes the next steps to admit the process at an address that `member add` reserved (rule 17, learner first). Each
+ * step is durable and can be repeated, so a new leader can resume. The cluster contacts the new member, so no outsider
+ * can ask to join.
  */
 export async function admit(parts: AdmissionParts, listed: Listed): Promise<void> {
   const { info, clientUrls } = listed;
-  // A member that has published its URLs has applied the log.
+  // The new member counts as caught up once it has published its client URLs, because it applies the log first.
   const caughtUp = info !== null && clientUrls.length > 0;
   const newMember = caughtUp ? { ...info, bootstrapped: true } : await findNewMember(parts, listed);
   if (!newMember.bootstrapped) await claimReservation(parts.attributes, listed, newMember);
@@ -33,7 +34,10 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
   await takeJoinStep(parts.membership, step, {});
 }
 
-/** A reservation serves only one member id. Throws if the new member may not have it. */
+/**
+ * Binds the entry that `member add` reserved to the new member's id. Throws if that is not allowed, for example because
+ * the entry is already bound to another id.
+ */
 async function claimReservation(attributes: MemberAttributes, listed: Listed, newMember: NewMember): Promise<void> {
   await attributes.edit((entries) => {
     const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);

@@ -16,7 +16,7 @@ const MAX_SWAPS = 4 * MAX_MEMBERS;
 
 /** A member or a reservation, as the member attributes and the configuration describe it together. */
 export interface Listed extends AttributesEntry {
-  /** Null until it is in the configuration. */
+  /** The member's entry in the Paxos configuration. Null while `member add` has only reserved its place. */
   readonly info: MemberInfo | null;
   readonly votes: boolean;
 }
@@ -37,7 +37,7 @@ export class MemberAttributes {
     this.#scheme = peerUrls[0]?.split(":")[0] ?? "http";
   }
 
-  /** The id that etcd's clients see. A member that used no reservation has the first half of its own id. */
+  /** The id that etcd's clients see: the one that `member add` assigned, or else the first half of `memberId`. */
   etcdIdOf(memberId: string): string {
     return this.#entryOf(memberId)?.etcdId ?? memberId.slice(0, 16);
   }
@@ -121,7 +121,7 @@ export function addressOf(peerUrl: string): string | null {
   return address !== undefined && isDialable(address) ? address : null;
 }
 
-/** A member that was added as a voter is never shown as a learner. It is unstarted until it votes. */
+/** Whether etcd's clients see this member as a learner. One added as a voter shows as unstarted until it votes. */
 export function isLearner({ votes, autoPromote }: Listed): boolean {
   return !votes && !autoPromote;
 }

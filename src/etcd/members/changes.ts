@@ -44,7 +44,8 @@ export async function update(context: CallContext, etcdId: string, urls: readonl
     const others = host.attributes.list().filter((each) => each.etcdId !== etcdId);
     checkUnused(addresses, others);
     const updated = withEntry(entries, { ...target, peerUrls });
-    // The last chance to cancel: once the new URLs are stored, the configuration must follow even without the caller.
+    // Stop now if the client has cancelled. Once the new peer URLs are stored, the address in the Paxos configuration
+    // must be updated too, even if the client has gone.
     if (!isDeepStrictEqual(updated, entries)) context.signal.throwIfAborted();
     return updated;
   });
@@ -70,7 +71,8 @@ export async function remove(context: CallContext, etcdId: string): Promise<void
   const target = host.attributes.list().find((each) => each.etcdId === etcdId);
   if (target === undefined || target.memberId === null) return;
   const id = memberId(target.memberId);
-  // Add the member before removing it: the leader may be about to admit it, and only a removed id can never return.
+  // If the member is not in the Paxos configuration yet, add it just to remove it. That bans its id for good. Otherwise
+  // the leader, which may be about to admit it, could still do so.
   if (target.info === null)
     await change(context, () =>
       host.service.membership.place({ id, name: etcdId, address: readPeerUrls(target.peerUrls).addresses[0] }),
@@ -111,7 +113,7 @@ async function change(context: CallContext, make: (membership: Membership) => Pr
     try {
       return void (await make(membership));
     } catch (error) {
-      // A bare "permission denied" would send the user looking for a role, and no role helps here.
+      // Say that the cluster key is missing. A bare "permission denied" would suggest that an etcd role could help.
       if (hasCode(error, "SYNOD_ERR_UNTRUSTED")) throw new EtcdError(Code.permissionDenied, KEY_ADVICE);
       // Retry if another change is pending. The caller cannot avoid that, as the leader admits members by itself.
       if (!hasCode(error, "SYNOD_ERR_CHANGE_PENDING")) throw error;

@@ -4,7 +4,7 @@ import { isValidFor } from "../../security/certificates/tls-settings.ts";
 
 /** The timeout of a reverse DNS lookup, which is one round trip to a name server. */
 const REVERSE_MS = 1_000;
-/** Bounds the lookups that one connection can cause. */
+/** The most host names of a peer's certificate that are looked up in DNS for one connection. */
 const MAX_LOOKUPS = 64;
 
 export interface Dns {
@@ -36,7 +36,7 @@ export async function namesCaller(certificate: X509Certificate, remoteAddress: s
   ]);
 }
 
-/** Does not wait for slow checks once one has passed. */
+/** Resolves with true as soon as one check passes, without waiting for the others, or with false if none does. */
 function anyIsTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {
   const passes = checks.map(async (check) => (await check) || Promise.reject(new Error("no match")));
   return Promise.any(passes).catch(() => false);

@@ -19,17 +19,17 @@ import { remoteAddressOf } from "../../net/tcp-socket.ts";
 export interface PeerTlsOptions {
   /** The certificate, key and CA. Without them, the member uses a self-signed certificate and verifies no peer. */
   readonly files?: TlsFiles;
-  /** The certificate with which this member dials, if that is another one. */
+  /** A separate certificate and key for outgoing connections to peers. Default: those in `files`. */
   readonly clientFiles?: Pick<TlsFiles, "cert" | "key">;
   /** Each peer needs one of these names. */
   readonly allowed?: AllowedNames;
-  /** Accepts a certificate from a caller whose address it does not name. */
+  /** Skips the check that a connecting peer's certificate names the address from which it connects. */
   readonly anyAddress?: boolean;
-  /** Each host:port is the name of a socket file. Callers have no address then. */
+  /** Peers connect through Unix socket files named host:port, so they have no IP address to check. */
   readonly unixPeers?: boolean;
 }
 
-/** One version of the files, ready for use. */
+/** The peer certificates as last read from disk, with the TLS server and client context made from them. */
 interface Loaded {
   readonly serving: TlsMaterial;
   readonly dialling: TlsMaterial;

@@ -34,8 +34,8 @@ export class GatewayCall implements Call {
   #listener: CallListener | undefined;
   #body: "open" | "ended" | "delivered" = "open";
   /**
-   * A large request that waits for its turn. A cancelled call drops it, because the memory accounting no longer counts
-   * it.
+   * The JSON of a large request that waits to be parsed. It is dropped if the call is cancelled, because the memory
+   * accounting then no longer counts it.
    */
   #unparsed = "";
   #hasRequest = false;
@@ -98,7 +98,7 @@ export class GatewayCall implements Call {
     if (!this.#over) this.#output.beginMessage(length);
   }
 
-  /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
+  /** Ends the response. An error has the JSON fields of both etcd 3.5 and 3.6, because clients rely on each format. */
   end(code: Code, message = ""): void {
     if (this.#over) return;
     this.meter?.ended(code);
@@ -154,7 +154,7 @@ export class GatewayCall implements Call {
     }
   }
 
-  /** Reads nothing more until a later task calls the returned function. */
+  /** Pauses reading the HTTP body, to let other work run. Returns the function that resumes reading. */
   #yield(): () => void {
     this.#yields = true;
     this.#request.pause();

@@ -11,7 +11,10 @@ import { json, type Page, PAGES } from "./status-pages.ts";
 import { type WebOptions, WebRules } from "./web-rules.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.gatewayPath, method]));
-/** Older clients use other prefixes, and expect the lease methods under `kv/`. */
+/**
+ * Extracts the method from a path such as `/v3/kv/put`. Older clients use `/v3beta` or `/v3alpha`, and expect the lease
+ * methods under `kv/`.
+ */
 const METHOD_PATH = /^\/v3(?:beta|alpha)?\/(?:kv\/(?=lease\/))?(.+)$/;
 
 const NOT_FOUND = json(404, { code: Code.notFound, message: "Not Found" });
@@ -67,11 +70,11 @@ export class JsonGateway {
     for (const call of this.#calls) call.end(code, message);
   }
 
-  /** The answer that does not depend on the path, if there is one. */
+  /** Returns a response that applies whatever the path, such as 503 during a shutdown. Null if there is none. */
   #answerEarly(request: HttpRequest, response: HttpResponse, serves: Listener["serves"]): Page | null {
     if (this.#draining) {
       const { code, message } = etcdError("server stopped");
-      // Only HTTP/1.1 gets here, because a draining HTTP/2 connection refuses new streams.
+      // Tell an HTTP/1.1 client to disconnect. A draining HTTP/2 connection refuses new streams before they get here.
       response.setHeader("connection", "close");
       return json(503, { error: message, code, message });
     }

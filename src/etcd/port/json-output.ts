@@ -7,8 +7,8 @@ import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 /** A response up to this size is never refused for lack of memory, as with gRPC. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
 /**
- * A response that exceeds the memory for clients must send `OVERDRAFT_BYTES` in this time, because only one response at
- * a time may exceed it, and others may be waiting.
+ * One response at a time may exceed the memory limit for clients. It is aborted unless it sends `OVERDRAFT_BYTES` in
+ * each period of this length, because other large responses may be waiting.
  */
 const OVERDRAFT_MS = 10_000;
 const OVERDRAFT_BYTES = 1024 * 1024;
@@ -26,7 +26,7 @@ export class JsonOutput {
   readonly #account: Account;
   readonly #drained: () => void;
   readonly #queue: Entry[] = [];
-  /** The message that still lacks parts. */
+  /** The message started by `beginMessage`, and how many of its bytes are still to be written. */
   #open: { readonly pieces: JsonPieces; missing: number } | null = null;
   /** The text that ends the response once the queue is empty. */
   #last: string | null = null;
@@ -47,7 +47,7 @@ export class JsonOutput {
     return this.#queue.length > 0 || this.#response.writableNeedDrain;
   }
 
-  /** Whether it is too late to change the status. */
+  /** Whether output has been queued or sent, so that it is too late to change the HTTP status. */
   get hasBegun(): boolean {
     return this.#queue.length > 0 || this.#response.headersSent;
   }
@@ -89,7 +89,10 @@ export class JsonOutput {
     return () => this.#account.charge(-bytes);
   }
 
-  /** One huge message at a time may exceed the memory for clients, because a watch could never get past it otherwise. */
+  /**
+   * Lets one huge message at a time exceed the memory limit for clients, because a watch could otherwise never deliver
+   * it. Returns the function that ends this overdraft, or null if it is refused.
+   */
   #overdraw(bytes: number): (() => void) | null {
     const { accounting, isClosed } = this.#account;
     if (isClosed || accounting.overdrawnBy !== undefined || bytes < accounting.limit / 4) return null;

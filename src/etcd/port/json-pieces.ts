@@ -6,9 +6,9 @@ export const PIECE_BYTES = 32 * 1024;
 /** A message whose JSON object is open. */
 interface Level {
   readonly type: Type;
-  /** Its end, counted in bytes from the start of the outermost message. */
+  /** The offset at which this protobuf message ends, in bytes from the start of the outermost message. */
   readonly end: number;
-  /** The field that was written last. If it is a list, that is still open. */
+  /** The field that was written last. If it is a repeated field, its closing `]` has not been written yet. */
   last: Field | null;
 }
 
@@ -25,7 +25,7 @@ export class JsonPieces {
   readonly #levels: Level[];
   #offset = 0;
 
-  /** `length` is the size of all parts together. It is not 0. */
+  /** `length` is the size of the whole protobuf message in bytes, and must not be 0. */
   constructor(type: Type, length: number) {
     this.#levels = [{ type, end: length, last: null }];
   }
@@ -64,7 +64,10 @@ export class JsonPieces {
   }
 }
 
-/** Skips the further items of a list that end by `limit`. In a response, each item begins with its length. */
+/**
+ * Advances `reader` over further items of the repeated field `tag`, as long as they end by the offset `limit`. It
+ * assumes length-delimited items, as all lists in responses have.
+ */
 function skipValues(reader: Reader, tag: number, limit: number): void {
   let end = reader.pos;
   while (end < limit && reader.uint32() === tag) {

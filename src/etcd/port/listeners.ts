@@ -3,7 +3,10 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { parseHostPort } from "../../net/host-port.ts";
 import { nameOf, type ListenAddress } from "../../net/listen.ts";
 
-/** Each list is separated by commas. An entry is host:port, or a URL with http, https, unix or unixs. */
+/**
+ * Where to serve etcd's clients. Each option is a comma-separated list of host:port, or of URLs with the scheme http,
+ * https, unix or unixs.
+ */
 export interface ListenerOptions {
   /** The addresses for etcd's API. Without it, the member does not serve that API. */
   readonly etcdListen?: string;
@@ -15,13 +18,17 @@ export interface ListenerOptions {
 
 export interface Listener {
   readonly address: ListenAddress;
-  /** `optional` serves plain clients too. With `ifConfigured`, the member's certificates and its key directory decide. */
+  /**
+   * Whether the listener uses TLS. `optional` accepts both TLS and plain connections. With `ifConfigured`, the member's
+   * certificates and its key directory decide.
+   */
   readonly tls: "never" | "always" | "optional" | "ifConfigured";
   readonly serves: "all" | "grpc" | "http" | "metrics";
 }
 
 /**
- * The addresses to bind for these hosts, as etcd does. Node might bind `localhost` to IPv6, and `0.0.0.0` to IPv4 only.
+ * The address that etcd binds for each special host in a listen URL. Left to itself, Node might bind `localhost` to
+ * IPv6, and `0.0.0.0` to IPv4 only.
  */
 const HOSTS_IN_URLS = new Map([
   ["localhost", "127.0.0.1"],

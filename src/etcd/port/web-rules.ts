@@ -2,7 +2,7 @@ import { TLSSocket } from "node:tls";
 import type { HttpRequest } from "../../net/grpc/http-messages.ts";
 import { splitList } from "./listeners.ts";
 
-/** Both lists are separated by commas, and `*` allows all. */
+/** etcd's `--cors` and `--host-whitelist`. Each is a comma-separated list, in which `*` allows all. */
 export interface WebOptions {
   /** The origins of the web pages that may use the port. Default: none. */
   readonly etcdCors?: string;
@@ -11,8 +11,9 @@ export interface WebOptions {
 }
 
 /**
- * Keeps web pages out. Browsers send `Origin` with every POST, even after DNS rebinding, and only a POST reaches data.
- * So any host name is safe, unless all origins are allowed.
+ * Checks the `Origin` and `Host` headers, so that a hostile web page cannot use the JSON gateway. Browsers send
+ * `Origin` with every POST, even after DNS rebinding, and only a POST reaches data. So `Host` needs restricting only if
+ * all origins are allowed.
  */
 export class WebRules {
   readonly #origins: readonly string[];

@@ -60,7 +60,8 @@ export class AttributesReconciler {
     const stopTimer = systemClock.every(asEtcd ? ETCD_CHECK_MS : CHECK_MS, () => this.#check());
     const unfollow = service.events(({ type }) => {
       if (type !== "leaderChanged") return;
-      // Reconcile at once after the first election only. After a later one, that would delay clients' writes.
+      // Unsubscribe, so that only the first election triggers an immediate check. After a failover, such a check would
+      // delay clients' writes.
       unfollow();
       setImmediate(() => this.#check());
     });
@@ -124,8 +125,8 @@ export class AttributesReconciler {
   async #hasStarted(): Promise<boolean> {
     const own = this.#own();
     if (own === undefined) return false;
-    // These members count as started once they vote. That includes one not reserved by etcd's `member add`, as after a
-    // restore, because whoever added it also promotes it.
+    // A member that was added as a voter has started once it votes. So has one that did not come from etcd's
+    // `member add`, as after a restore, because whoever added it also promotes it. Other learners need only catch up.
     if (own.votes || own.autoPromote || own.memberId?.startsWith(own.etcdId) === true) return own.votes;
     const { members } = await this.#parts.service.membership.members();
     return members.some(({ id, caughtUp }) => id === own.memberId && caughtUp === true);

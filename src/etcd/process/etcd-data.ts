@@ -6,7 +6,10 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellWord } from "../../base/text/printable.ts";
 import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/directory/directory-layout.ts";
 
-/** The subdirectory of etcd's data directory that we suggest for an import. A sibling could be outside the volume. */
+/**
+ * We suggest importing into this subdirectory of etcd's data directory, because a directory next to etcd's could lie
+ * outside the mounted volume.
+ */
 const IMPORTED = "synod";
 const WAL_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
@@ -21,7 +24,7 @@ export function hasEtcdData(directory: string): boolean {
     list(join(directory, subdirectory))?.some((name) => pattern.test(name)) === true;
   return (
     has("member", /^(wal\.tmp|snap)$/) ||
-    // synod has a `wal` directory too, and its own data directory may be named `member`.
+    // `member/wal` alone does not prove etcd: a synod data directory named `member` has a `wal` too.
     (has("member", /^wal$/) && !hasSynodData(join(directory, "member"))) ||
     has("snap", /^db$/) ||
     has("wal", WAL_OR_SNAPSHOT) ||
@@ -29,7 +32,7 @@ export function hasEtcdData(directory: string): boolean {
   );
 }
 
-/** Null if the directory may exist, but cannot be read. */
+/** The names in a directory. Empty if it does not exist, and null if it cannot be read. */
 function list(directory: string): string[] | null {
   try {
     return readdirSync(directory);
@@ -38,7 +41,7 @@ function list(directory: string): string[] | null {
   }
 }
 
-/** What is known of the member that should take etcd's place. */
+/** The settings of a synod member that found etcd's data, for the import instructions in the error message. */
 export interface Successor {
   readonly data: string;
   readonly name?: string;

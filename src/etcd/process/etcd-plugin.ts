@@ -23,8 +23,9 @@ export interface EtcdPlugin extends Plugin<StoreService> {
 }
 
 /**
- * `startNode` always adds this plugin, because any leader must keep the member attributes. Only a member that serves
- * the etcd port loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
+ * Creates the plugin that adds etcd's API to a member. Every member gets it, because any leader must maintain the
+ * member attributes, such as client URLs. The code of the etcd port is loaded only if the member serves that port.
+ * Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
  */
 export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;
@@ -94,7 +95,8 @@ class AttachedEtcd implements AttachedPlugin {
     const { asEtcd = false, etcdListen, data } = this.#options;
     if (etcdListen === undefined) return;
     const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
-    // Open the etcd port only afterwards: etcd's clients wait for a closed port, but do not repeat a refused write.
+    // Keep the etcd port closed until the member has looked for its cluster, because etcd's clients wait for a closed
+    // port to open, but do not retry a refused write.
     await host.lookedForCluster();
     this.#endpoint = new EtcdEndpoint(this.#options, {
       ...host,

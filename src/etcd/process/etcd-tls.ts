@@ -16,7 +16,7 @@ import {
 import { type Listener, type ListenerOptions, listenersOf } from "../port/listeners.ts";
 
 export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
-  /** Errors name the flags of `synod etcd`. */
+  /** If true, errors name flags as `synod etcd` does: `--cert-file` instead of `--etcd-cert-file`. */
   readonly asEtcd?: boolean;
   readonly etcdCertFile?: string;
   readonly etcdKeyFile?: string;
@@ -39,7 +39,7 @@ interface DataDir {
   readonly fileSystem: FileSystem;
 }
 
-/** Returns warnings. Throws `SYNOD_ERR_BAD_REQUEST`. */
+/** Validates the TLS options and files of the etcd port, and returns warnings. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyDir?: string }): Promise<string[]> {
   const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdAutoTls: isAuto = false } = options;
   const listeners = listenersOf(options);
@@ -80,7 +80,7 @@ export class EtcdTls {
     this.#stopReloading = reloadFiles(async () => checkExpiry(files, await read()), onProblem);
   }
 
-  /** Null means no TLS. `closed` means that a certificate is needed, but missing. */
+  /** The certificate, key and CA for a listener. Null means no TLS, and `closed` that a needed file is missing. */
   of({ tls: mode }: Listener): TlsMaterial | "closed" | null {
     const { tls: shared, ca, lacksTls } = this.#keyDir;
     const tls = this.#own ?? shared;

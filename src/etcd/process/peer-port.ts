@@ -40,7 +40,8 @@ export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Ga
   const dns = { find: (host: string) => names.find(host), reverse: reverseLookup };
   return {
     refuseRoute,
-    // Peers may know this member by any name in its certificate. A web page with another name fails the handshake.
+    // Accept any `Host` header, because peers may use any name in this member's certificate. A web page that uses
+    // another name, as in DNS rebinding, already fails the TLS handshake.
     allowsHost: () => true,
     requiredTls: {
       server: () => tls.server,

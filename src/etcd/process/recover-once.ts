@@ -30,7 +30,7 @@ export async function recoverOnce(recovery: Recovery, parts: RecoveryParts): Pro
 
 /**
  * Records whether this start had `--force-new-cluster`. Call it under the directory's lock, before the member listens.
- * An earlier crash then only repeats the recovery of a cluster that nobody has seen.
+ * A crash before this call repeats the recovery, which is harmless while nobody has seen the new cluster.
  */
 export async function rememberFlag(fileSystem: FileSystem, directory: string, isSet: boolean): Promise<void> {
   // Write nothing if the flag is unchanged, because a member must also start on a full disk.

@@ -30,13 +30,13 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
 }
 
 export interface EtcdSettings {
-  /** Null unless certificates protect the links. */
+  /** The TLS settings for connections between members. Null unless they use peer certificates. */
   readonly peerTls: PeerTls | null;
   readonly logins: Logins;
   readonly warnings: readonly string[];
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+/** Validates the etcd options, and loads peer certificates and login settings. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export async function readEtcdSettings(
   options: EtcdPluginOptions & { readonly keyDir?: string },
 ): Promise<EtcdSettings> {

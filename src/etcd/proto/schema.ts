@@ -15,7 +15,7 @@ const PARTS = [KV, WATCH, LEASE, CLUSTER, MAINTENANCE, CONCURRENCY, AUTH];
 
 const { root } = protobuf.parse(`syntax = "proto3"; ${PARTS.join("")}`, { keepCase: true });
 
-// protobufjs decodes missing bytes as a plain array unless the field has a default.
+// Give each `bytes` field an empty default. Otherwise protobufjs decodes a missing one as a plain array.
 for (const type of root.nestedArray) {
   if (!(type instanceof protobuf.Type)) continue;
   for (const field of type.fieldsArray) if (field.bytes && !field.repeated) field.setOption("default", "");

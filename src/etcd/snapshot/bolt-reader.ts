@@ -11,7 +11,7 @@ import {
   NODE,
 } from "./bolt-format.ts";
 
-/** bbolt uses the page size of the machine. */
+/** The page sizes that we accept, because bbolt uses that of the machine that created the file. */
 const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
 /** A larger B+ tree node counts as corrupt, because a leaf that spans several pages holds only a few values. */
 const MAX_NODE_BYTES = 64 * 1024 * 1024;
@@ -74,7 +74,10 @@ export class BoltReader {
     }
   }
 
-  /** A tree cannot have more nodes than the file has pages. `budget` tracks how many more nodes we may visit. */
+  /**
+   * Yields the leaves below `node`. `budget` limits the visited nodes to the file's number of pages, so that a loop in
+   * a corrupt file is detected.
+   */
   *#leaves(node: Buffer, depth: number, budget: { nodes: number }): Generator<Buffer, void, undefined> {
     budget.nodes -= 1;
     if (depth > MAX_DEPTH || budget.nodes < 0) throw new DecodeError("its pages form a loop");
@@ -94,7 +97,7 @@ export class BoltReader {
   }
 }
 
-/** Both metadata pages must be intact. With only one, there is no way to tell whether it is stale. */
+/** The newer of bbolt's two metadata pages. Both must be intact, because one alone could be the stale one. */
 function newestMeta(source: ByteSource): Buffer {
   const first = readMeta(source, 0);
   const second = readMeta(source, first.readUInt32LE(META.pageBytes));

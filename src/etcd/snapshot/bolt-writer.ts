@@ -13,7 +13,10 @@ import {
 } from "./bolt-format.ts";
 
 const PAGE_BYTES = 4096;
-/** Multi-page leaves waste little space on padding. bbolt splits such a leaf when it modifies it. */
+/**
+ * The target size of a B+ tree leaf. Using several pages wastes less space on padding. bbolt splits such a leaf when it
+ * modifies it.
+ */
 const LEAF_BYTES = 8 * PAGE_BYTES;
 /** With etcd's keys, a branch with this many children fits into a page. */
 const MAX_CHILDREN = 100;
@@ -30,7 +33,7 @@ export interface StreamedFile {
   readonly chunks: Iterable<Buffer>;
 }
 
-/** An element of a branch has a child and an empty value. */
+/** An entry of a B+ tree node. In a branch node, `child` is a page number and the value is empty. */
 interface Element extends Entry {
   readonly child?: number;
   readonly flags?: number;

@@ -35,7 +35,7 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
     );
   describe(snapshot, narrator);
 
-  // Make the directory only once the input has proved good.
+  // Create the data directory only now, so that an invalid snapshot leaves nothing behind.
   await writing(data, () =>
     fileSystem.makeDirectory(directory).then(() => requireFreeDirectory(fileSystem, directory)),
   );

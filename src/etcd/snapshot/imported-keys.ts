@@ -33,7 +33,8 @@ export class ImportedKeys {
   /** Adds the changes of a revision that survived compaction. Add these revisions first, in order. */
   addCompacted(revision: number, changes: readonly KeyVersion[]): void {
     if (revision < 1) throw new DecodeError("a key has revision 0");
-    // A watch from the compacted revision must see its deletes, and the store can only delete a key that exists.
+    // Create a placeholder for each deleted key whose earlier version etcd has compacted. The store can only delete a
+    // key that exists, and a watch from the compacted revision must see that delete.
     for (const { key, record } of changes)
       if (record === null && this.store.get(key) === null && revision > 1)
         this.#replay({ key, revision: revision - 1, record: FORGOTTEN });

@@ -85,7 +85,7 @@ function* readRevisions(bolt: BoltReader): Generator<[revision: number, changes:
   let changes: KeyVersion[] = [];
   for (const entry of bolt.entries("key")) {
     const change = decodeVersion(entry);
-    // `etcdutl snapshot restore --bump-revision` leaves an entry without a key.
+    // Skip the entry without a key that `etcdutl snapshot restore --bump-revision` leaves behind.
     if (change.key.length === 0) continue;
     if (changes[0] !== undefined && changes[0].revision !== change.revision) {
       yield [changes[0].revision, changes];

@@ -23,7 +23,10 @@ interface Stored {
   Role: { permissions: { type: number; start: Uint8Array; end: Uint8Array }[] };
 }
 
-/** Throws `DecodeError`, or `SYNOD_ERR_BAD_REQUEST` for a password that synod cannot check. */
+/**
+ * Reads the users and roles of an etcd snapshot. Throws `DecodeError`, or `SYNOD_ERR_BAD_REQUEST` for a password that
+ * synod cannot check.
+ */
 export function readUsers(bolt: BoltReader): UserList {
   const settings = new Map(Array.from(bolt.entries("auth"), ({ key, value }) => [key.toString(), Buffer.from(value)]));
   const counter = settings.get("authRevision") ?? Buffer.alloc(8);

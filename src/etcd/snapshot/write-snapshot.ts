@@ -33,7 +33,7 @@ export function* writeSnapshot(keyspace: FrozenKeyspace): Steps<StreamedFile> {
   return { size: size + DIGEST_BYTES, chunks: withDigest(chunks) };
 }
 
-/** The entries are in byte order, so negative ids come last. */
+/** The entries of the `lease` bucket. bbolt needs them in byte order, in which negative ids come last. */
 function* leaseEntries({ leases }: FrozenKeyspace): Generator<Entry, void, undefined> {
   for (const lease of leases) if (lease.id > 0n) yield encodeLease(lease);
   for (const lease of leases) if (lease.id < 0n) yield encodeLease(lease);

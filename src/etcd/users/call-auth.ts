@@ -35,7 +35,7 @@ export class CallAuth {
     this.token = (call.metadata("token") ?? call.metadata("authorization") ?? "").replace(/^Bearer /, "");
   }
 
-  /** A token takes precedence over a client certificate, even an invalid token. */
+  /** The user who makes this call. A login token, even an invalid one, takes precedence over a client certificate. */
   get principal(): EtcdPrincipal {
     return (this.token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
   }
@@ -85,7 +85,7 @@ export class CallAuth {
 
   #fromCertificate(): EtcdPrincipal | null {
     const { isUsed, revision } = this.#member.auth.users;
-    // Until the cluster has users, the certificate's name has no effect, and would only make each log entry longer.
+    // Ignore the certificate's common name until the cluster has users. It would only make each log entry longer.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;
     return user === null || Buffer.byteLength(user) > MAX_NAME_BYTES ? null : { user, revision };
   }

@@ -44,7 +44,8 @@ export async function addUser({ name, password, options }: UserAddRequest, conte
 
 export async function changePassword({ name, password }: PasswordRequest, context: CallContext): Promise<UserChange> {
   checkName(name);
-  // A client that sends a bcrypt hash leaves this field empty. That must not set an empty password.
+  // Refuse an empty password. A client that sends a bcrypt hash instead leaves `password` empty, and would otherwise
+  // set an empty password by accident.
   if (password === "") throw new EtcdError(Code.invalidArgument, "The new password is empty. Send it unhashed.");
   return {
     kind: "changePassword",

@@ -28,7 +28,10 @@ export interface Logins {
   readonly rootPassword: (() => Promise<string>) | null;
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. A bad password file only closes the port, because it can be fixed later. */
+/**
+ * Builds the settings for passwords and tokens. Throws `SYNOD_ERR_BAD_REQUEST`, but not for a bad root password file:
+ * that only keeps the etcd port from serving until the file is fixed.
+ */
 export async function readLogins(options: LoginOptions): Promise<Logins> {
   const { etcdBcryptCost: cost = BCRYPT_COST.default } = options;
   if (cost < BCRYPT_COST.min || cost > BCRYPT_COST.max)

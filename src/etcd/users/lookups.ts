@@ -42,7 +42,10 @@ export async function getRole({ role: name }: RoleRequest, context: CallContext)
   return { header: context.member.header(), perm };
 }
 
-/** The current table. Users may look up themselves and their own roles; everything else needs the root role. */
+/**
+ * The current users and roles. Throws unless the caller has the root role, or `isOwn` says that it asks only about
+ * itself or its own roles.
+ */
 async function readUsers(context: CallContext, isOwn: (self: User) => boolean = () => false): Promise<Users> {
   await context.member.catchUp();
   const { users } = context.member.auth;

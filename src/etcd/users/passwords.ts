@@ -6,7 +6,7 @@ import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
 import { type Asker, ThreadPoolQueue } from "./thread-pool-queue.ts";
 
-/** bcrypt ignores all further bytes. */
+/** The maximum length of a new password, because bcrypt ignores any bytes beyond it. */
 export const MAX_NEW_PASSWORD_BYTES = LIMITS.newPasswordBytes.value;
 export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
 const MAX_BYTES = { passwordBytes: LIMITS.passwordBytes.value, newPasswordBytes: MAX_NEW_PASSWORD_BYTES };
@@ -34,9 +34,10 @@ export class Passwords {
 
   /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
   async matches(password: string, stored: string, asker: Asker): Promise<boolean> {
-    // Old releases of etcd accepted passwords that are longer than bcrypt reads.
+    // Truncate the password to the length that bcrypt reads, because old releases of etcd accepted longer ones.
     const bytes = toBytes(password, "passwordBytes").subarray(0, MAX_NEW_PASSWORD_BYTES);
-    // A proven password waits for its turn too. Otherwise a guess could be tested without paying for a bcrypt.
+    // Queue the check even if the password is cached in `#proven`. If cache hits were answered at once, an attacker
+    // could test a guess without waiting for bcrypt.
     return this.#queue.run(asker, () =>
       isUsableHash(stored) ? this.#compare(bytes, stored) : this.#hash(bytes).then(() => false),
     );
@@ -51,7 +52,7 @@ export class Passwords {
     const digest = createHmac("sha256", this.#key).update(stored).update(password).digest("base64");
     if (this.#proven.has(digest)) return true;
     const { default: bcrypt } = await import("bcrypt");
-    // The library does not know 2y, which is another name for 2b.
+    // Rewrite the hash prefix `$2y$` to the equivalent `$2b$`, because the bcrypt package does not know `$2y$`.
     if (!(await bcrypt.compare(password, stored.replace("2y$", "2b$")))) return false;
     if (this.#proven.size === MAX_PROVEN) this.#proven.clear();
     this.#proven.add(digest);

@@ -53,7 +53,8 @@ export class RootPassword {
   }
 
   /**
-   * True until the configured root password is in force. Nobody has access meanwhile, so a restored one never works.
+   * True until the configured root password is in force. Nobody has access meanwhile, so an old root password from a
+   * restored backup never works.
    */
   get isPending(): boolean {
     return !this.#hasMatched || !this.#member.auth.users.enabled;

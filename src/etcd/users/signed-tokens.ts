@@ -35,7 +35,7 @@ export class SignedTokens implements Tokens {
     if (signingKey === null)
       throw new EtcdError(Code.unknown, "auth: JWT token provider cannot sign tokens, because it has no private key");
     return this.#queue.run(asker, () =>
-      // Rounded up, or a token with a TTL of one second could expire before its first use.
+      // Round `exp` up to a whole second, or a token with a TTL of one second could expire before its first use.
       new SignJWT({ username: user, revision, exp: Math.ceil((Date.now() + ttlMs) / 1_000) })
         .setProtectedHeader({ alg: algorithm, typ: "JWT" })
         .sign(signingKey),

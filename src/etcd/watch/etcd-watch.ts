@@ -16,7 +16,7 @@ const FRAGMENT = encode(WATCH_RESPONSE, { fragment: true });
 
 /** The stream that a watch belongs to. */
 export interface WatchOwner {
-  /** Whether the call is over. Its watches are closed in the next turns. */
+  /** Whether the stream has ended. Its watches may stay open for a few more turns of the event loop. */
   readonly isClosed: boolean;
   /** Called when a watch has to wait for the client to read more. */
   stalled(watch: EtcdWatch): void;
@@ -40,7 +40,7 @@ export class EtcdWatch implements WatchReader {
   /** Encoded events buffered until `#heldRevision` is complete. etcd never splits a revision. */
   #held: Uint8Array[] = [];
   #heldRevision = 0;
-  /** The part of `#held` that the memory accounting had room for. The rest uses its overdraft. */
+  /** The buffered events in `#held` that are charged to the connection. The others exceed the memory limit. */
   #charged: Uint8Array[] | null = null;
   #overdraws = false;
   #idle = true;
@@ -49,7 +49,7 @@ export class EtcdWatch implements WatchReader {
   /** Throws if the request is invalid, or if the member cannot serve it. */
   constructor(context: CallContext, owner: WatchOwner, id: Long, request: WatchCreateRequest) {
     this.id = id;
-    // A copy, because the encoder's result is part of a larger buffer.
+    // Copy the encoded id, because the encoder returns a view that would keep a larger buffer alive.
     this.#encodedId = new Uint8Array(encode(WATCH_RESPONSE, { watch_id: id }));
     this.#context = context;
     this.#owner = owner;
@@ -66,7 +66,8 @@ export class EtcdWatch implements WatchReader {
     const last = changes[changes.length - 1];
     if (last !== undefined && !this.#wantsNoEvents) {
       if (this.#context.call.congested) {
-        // Evict a slow reader that exceeds the memory limit, because only one at a time may, and others may need to.
+        // The client reads too slowly. If this watch exceeds the memory limit, end its stream, because only one
+        // response at a time may exceed that limit. Otherwise wait for the client.
         if (this.#overdraws) this.#evict();
         else this.#owner.stalled(this);
         return false;
@@ -154,7 +155,10 @@ export class EtcdWatch implements WatchReader {
     call.send(...head, ...held);
   }
 
-  /** Some clients resume after the header's revision, so it must be this watch's position, not the store's. */
+  /**
+   * Encodes a response header. Pass the revision that this watch has reached, not the store's, because some clients
+   * resume after the header's revision.
+   */
   #header(revision: number): Uint8Array {
     return encodeHeader(this.#context.member.header(revision));
   }
@@ -172,7 +176,8 @@ function toWatchRequest({ member }: CallContext, request: WatchCreateRequest): W
   checkRange(range);
   if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
     throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");
-  // The default start revision. With 0, the member refuses the watch unless it is sure that it has caught up.
+  // By default, start after the newest revision that this member has applied or reported. If that may be stale, use 0
+  // instead: the member then refuses the watch unless it is sure that it has caught up.
   const next = member.hasCaughtUp || member.lagsOwnResponses ? member.revision + 1 : 0;
   const revision = toCount(request.start_revision) || next;
   const watch = { ...range, from: revision === 0 ? null : { revision, skip: 0 } };

@@ -6,14 +6,17 @@ import { EventType } from "../proto/watch.ts";
 
 export const WATCH_RESPONSE = messageType("WatchResponse");
 
-/** The batch whose encoding is cached. One is enough, because all watchers of a range get a batch in a row. */
+/**
+ * The changes that were encoded last. Caching one batch is enough, because it goes to all watchers of its key range
+ * before the next one does.
+ */
 let lastChanges: readonly Change[] = [];
 let lastPlain: Uint8Array | null = null;
 let lastWithPrevious: Uint8Array | null = null;
 
 let lastHeader: { readonly header: ResponseHeader; readonly bytes: Uint8Array } | null = null;
 
-/** The header of a `WatchResponse`. The responses of one turn share the bytes, because they share the object. */
+/** Encodes the header of a `WatchResponse`. Consecutive calls with the same object reuse the encoded bytes. */
 export function encodeHeader(header: ResponseHeader): Uint8Array {
   if (lastHeader?.header !== header) lastHeader = { header, bytes: encode(WATCH_RESPONSE, { header }) };
   return lastHeader.bytes;

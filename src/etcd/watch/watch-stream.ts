@@ -70,7 +70,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     else call.resume();
   }
 
-  /** Runs one of the functions after the member has tried to catch up, unless the call is over by then. */
+  /** Waits for the member to catch up with the leader, then calls `caughtUp` or `failed`, unless the stream ended. */
   #afterCatchUp(caughtUp: () => void, failed: (error: unknown) => void): void {
     const context = this.#context;
     const proceed = (step: () => void): void => {

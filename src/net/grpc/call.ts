@@ -49,7 +49,7 @@ export interface Call {
   end(code: Code, message?: string): void;
   /**
    * Delivers no messages and no `halfClosed` until `resume`. Flow control then slows the client down. A message that is
-   * being inflated still arrives, but there is none while the handler or `message` runs.
+   * already being decompressed still arrives, which cannot happen if you pause from the `CallHandler` or `message`.
    */
   pause(): void;
   resume(): void;

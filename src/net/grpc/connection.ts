@@ -11,11 +11,11 @@ const MAX_HEADER_BYTES = 32 * 1024;
 /** The connection's flow-control window. It can be large, because the windows of its streams already bound memory. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
 const SESSION_OPTIONS = {
-  // Memory accounting bounds unsent responses. Node's default of 10 MB would refuse calls while one large response
-  // is sent.
+  // Lift Node's limit of 10 MB per session, which would refuse calls while one large response is sent. Our memory
+  // accounting bounds unsent responses instead.
   maxSessionMemory: 4096,
   maxHeaderListPairs: LIMITS.headers.value,
-  // By default, a program that cancels over 1,000 watches at once loses its connection.
+  // Allow more stream resets than Node's default, which disconnects a client that cancels over 1,000 watches at once.
   streamResetBurst: 2 * MAX_STREAMS,
   streamResetRate: 5000,
 };
@@ -30,7 +30,7 @@ const PING_AFTER_SECONDS = 30;
 const DEAD_AFTER_SECONDS = 60;
 /** A new connection is closed unless its HTTP/2 settings arrive in this time. They need a few round trips at most. */
 const PREFACE_SECONDS = 10;
-/** How many bytes of frames may pile up unseen in paused streams; see `#countPausedStreams`. */
+/** Paused streams are emptied once this many non-payload bytes have arrived; `#countPausedStreams` says why. */
 const UNSEEN_BYTES = 256 * 1024;
 /**
  * Bytes that may belong to unfinished headers are charged once they reach `fromBytes`. The charge stops at `maxBytes`,
@@ -52,7 +52,10 @@ export class Connection implements StreamHost {
   readonly #session: ServerHttp2Session;
   /** The part of the socket's `bytesRead` that `#countPausedStreams` knows to be in no paused stream. */
   #seenBytes = 0;
-  /** The bytes since the last pong that were no payload, their charge, and whether a ping is on its way. */
+  /**
+   * For `#countUnfinishedHeaders`: the non-payload bytes received since the last pong, the memory charged for them, and
+   * whether a ping is unanswered.
+   */
   readonly #unfinished = { bytes: 0, chargedBytes: 0, awaitsPong: false };
   #hasSettings = false;
   #heard = { bytes: 0, age: 0 };
@@ -104,8 +107,9 @@ export class Connection implements StreamHost {
   }
 
   /**
-   * Node does not say how much it holds of a request whose headers are unfinished. So all bytes but payload count,
-   * until the client answers a ping. It cannot do that in the middle of headers (RFC 9113, section 4.3).
+   * Charges the connection for incomplete request headers, which Node buffers without telling us. All non-payload bytes
+   * count as such until the client answers a ping, because it cannot answer in the middle of headers (RFC 9113, section
+   * 4.3).
    */
   #countUnfinishedHeaders(moreBytes: number): void {
     const [unfinished, { fromBytes, maxBytes }] = [this.#unfinished, UNFINISHED_HEADERS];

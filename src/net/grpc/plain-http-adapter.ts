@@ -7,7 +7,7 @@ import type { HttpRequest, HttpResponse } from "./http-messages.ts";
 import { PAUSED_BYTES, type Stream, type StreamListener } from "./stream.ts";
 import type { Upload, Uploads } from "./uploads.ts";
 
-/** The most that a body reserves in `Uploads`. A body with the largest value fits. */
+/** The most memory that one HTTP body reserves in `Uploads`. It is enough for a put of the largest allowed value. */
 const MAX_UPLOAD_BYTES = 3 * 1024 * 1024;
 
 /** A request on an HTTP/2 stream that is not a gRPC call. */
@@ -39,7 +39,8 @@ class StreamRequest extends EventEmitter implements HttpRequest {
       this.#uploadWaits = false;
       this.#pauseOrResume();
     };
-    // A proxy sends the bodies of many clients on one connection, so large ones take turns, like gRPC messages.
+    // Queue a large body in `Uploads` until there is memory for it, as for a gRPC message. A proxy can send the bodies
+    // of many clients at once on one connection.
     const bytes = Math.min(Number(headers["content-length"] ?? 0), MAX_UPLOAD_BYTES);
     this.#upload = { account: host.account, bytes, start };
     this.#uploadWaits = bytes > PAUSED_BYTES;
@@ -108,7 +109,7 @@ export class StreamResponse extends EventEmitter implements HttpResponse, Stream
   }
 
   setHeader(name: string, value: string): void {
-    // HTTP/2 forbids this header, and Node would throw.
+    // Drop the `Connection` header, because HTTP/2 forbids it and Node would throw.
     if (name !== "connection") this.#headers[name] = value;
   }
 

@@ -7,7 +7,10 @@ const STREAM_BYTES = 6 * 1024;
 const HEADER_BYTES = 64;
 /** Node buffers up to 64 KiB for a paused stream, and the client may then still send one window of 64 KiB. */
 export const PAUSED_BYTES = 128 * 1024;
-/** Pausing costs `PAUSED_BYTES`, so a stream goes on reading until about one full frame waits for its listener. */
+/**
+ * After `pause`, Node's stream is really paused only once this many more bytes (about one frame) have arrived, because
+ * a paused stream is charged `PAUSED_BYTES` of memory.
+ */
 const PAUSE_AFTER_BYTES = 16_000;
 const CONGESTED_BYTES = 256 * 1024;
 
@@ -98,7 +101,7 @@ export class Stream {
 
   /** Passes the bytes that Node has buffered for this paused stream to the listener. */
   readBuffer(): void {
-    // A larger read would raise the high-water mark, and thus what a paused stream buffers.
+    // Read at most the high-water mark at a time. A larger read raises that mark, so Node would buffer more afterward.
     const step = this.#source.readableHighWaterMark;
     for (let left = this.bufferedBytes; left > 0; left -= step) this.#source.read(Math.min(left, step));
   }
@@ -170,7 +173,7 @@ export class Stream {
     this.#close();
   }
 
-  /** A server that has sent its whole response may ask the client to stop sending (RFC 9113, section 8.1). */
+  /** Asks the client to stop sending its request, as a server may after a complete response (RFC 9113, section 8.1). */
   #stopRequest(): void {
     if (!this.#source.readableEnded) setImmediate(() => this.#source.close(constants.NGHTTP2_NO_ERROR));
   }

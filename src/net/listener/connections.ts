@@ -16,7 +16,7 @@ interface Entry {
   phase: Phase;
   /** Unanswered requests. */
   requests: number;
-  /** The flow whose share of connections this one counts toward while it is busy. */
+  /** The client (a principal or an IP address) whose share of connections this one counts toward while it is busy. */
   flow: string | null;
   /** The newest unanswered request. */
   newest: { readonly complete: boolean } | null;
@@ -79,7 +79,10 @@ export class Connections {
     this.#accounting.of(socket).keep(TLS_BYTES + HANDSHAKE_BYTES);
   }
 
-  /** Counts the connection as idle while it serves a public route, such as `/healthz`, so that it uses no share. */
+  /**
+   * Counts the connection as idle while it serves a public route, such as `/healthz`, so that it does not count toward
+   * its client's share of connections.
+   */
   servesPublic(requestSocket: Socket): void {
     const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
@@ -107,7 +110,10 @@ export class Connections {
     this.closeOverdue({ silentMs: Infinity, requestMs: Infinity, idleMs: 0 });
   }
 
-  /** The headers of a request have arrived. Without `request`, the connection leaves HTTP/1.1, and stays busy. */
+  /**
+   * Marks a connection as busy when a request's headers arrive. Omit `request` if the connection switches from HTTP/1.1
+   * to another protocol, such as WebSocket. It then stays busy.
+   */
   began(requestSocket: Socket, request: Entry["newest"] = null): void {
     const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
@@ -155,8 +161,8 @@ export class Connections {
   }
 
   /**
-   * Closes idle connections until the memory accounting can admit one more. It runs before each step that can admit a
-   * connection, because in a crowd, others take the room between the accept, the handshake and the first request.
+   * Closes idle connections until there is memory for a new one. It runs at the accept, after the handshake and at the
+   * first request, because when many clients connect at once, others take the freed memory in between.
    */
   #freeMemory(): void {
     for (const socket of this.#waiting.idle) {

@@ -43,7 +43,7 @@ export class HandshakeQueue {
   #failedChecks = 0;
   #isScheduled = false;
 
-  /** An address that has waited for `maxWaitMs` may begin one handshake, even if there is no room. */
+  /** A client address that has waited for `maxWaitMs` may begin one TLS handshake, even if memory is short. */
   constructor(accounting: MemoryAccounting, maxWaitMs: number) {
     this.#accounting = accounting;
     this.#maxWaitMs = maxWaitMs;

@@ -81,7 +81,7 @@ export class PacedSocket extends Duplex {
     this.on("error", () => {});
   }
 
-  /** As in `net.Socket`. The links between members tell by it whether their peer is alive. */
+  /** The bytes received so far, as in `net.Socket`. Members watch this count to tell whether a peer is alive. */
   get bytesRead(): number {
     return this.#socket.bytesRead;
   }
@@ -91,7 +91,7 @@ export class PacedSocket extends Duplex {
     this.end(() => this.destroy());
   }
 
-  /** From now on, the bytes never wait for the scheduler. This is for a peer that has proven itself. */
+  /** Passes received bytes on at once from now on, bypassing the scheduler. This is for an authenticated peer. */
   stopPacing(): void {
     this.#isPaced = false;
   }
@@ -108,7 +108,7 @@ export class PacedSocket extends Duplex {
   /** Passes up to `maxBytes` from the socket to the parser. Returns whether another piece can follow. */
   #passPiece(maxBytes: number): boolean {
     const socket = this.#socket;
-    // The socket reports its end only to a `read`, so an empty buffer is read even if the parser wants nothing.
+    // Call `read` on an empty socket even if the parser wants no data, because Node emits "end" only after a `read`.
     if ((this.#isWanted || socket.readableLength === 0) && !socket.destroyed) {
       const piece = socket.read(socket.readableLength > maxBytes ? maxBytes : undefined) as Buffer | null;
       if (piece !== null) this.#isWanted = this.#context.runInAsyncScope(this.push, this, piece);
@@ -119,8 +119,9 @@ export class PacedSocket extends Duplex {
   }
 
   /**
-   * Unauthenticated connections share little memory, so their first read is free. Otherwise a crowd of new clients
-   * would be closed while their credentials wait here, in front of their request bodies.
+   * Charges the socket's unparsed bytes to its memory account. The first `READ_BYTES` of an unauthenticated connection
+   * are free, because all such connections share a small budget. Otherwise a burst of new clients would be closed
+   * before their credentials were parsed.
    */
   #chargeWaitingBytes(): void {
     const bytes = Math.max(0, this.#socket.readableLength - (this.#account.isUnauthenticated ? READ_BYTES : 0));

@@ -5,7 +5,7 @@ import { MemoryAccounting, SMALL_SERVER_BYTES } from "../memory-accounting/accou
 import { nameOf } from "../listen.ts";
 import { Listener } from "./listener.ts";
 
-/** A probe or a scrape needs a few round trips at most. */
+/** The connection timeouts. Ten seconds are plenty, because a probe or a scrape needs only a few round trips. */
 const TIMEOUTS = { silentMs: 10_000, requestMs: 10_000, idleMs: 65_000 };
 const MAX_CONNECTIONS = 1_000;
 

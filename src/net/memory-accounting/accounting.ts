@@ -11,18 +11,24 @@ export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
 const CONNECTION_BYTES = 8 * 1024;
 /** The memory of the JavaScript objects that wrap one chunk of data, however short the chunk is. */
 export const CHUNK_BYTES = 512;
-/** An account of this size is never refused, so probes and lease renewals always get through. */
+/** A connection that holds no more than this always gets memory, so probes and lease renewals get through. */
 const MODEST_BYTES = 128 * 1024;
 
-/** The share of the limit for unauthenticated clients, and what is left of it while the memory for clients is full. */
+/** The fraction of the memory limit that unauthenticated clients may use: normally, and while memory is full. */
 const UNAUTHENTICATED_SHARE = 1 / 4;
 const LAST_UNAUTHENTICATED_SHARE = 1 / 16;
 /** Unauthenticated clients get no more than this, however large the member is. It has room for 256 TLS handshakes. */
 const MAX_UNAUTHENTICATED_BYTES = 16 * 1024 * 1024;
-/** The share of the limit for open connections and watches. Small accounts may go on up to `LAST_KEPT_SHARE`. */
+/**
+ * The fraction of the memory limit for long-lived uses: open connections and watches. A connection that keeps at most
+ * `MODEST_BYTES` still gets memory until the total reaches `LAST_KEPT_SHARE`.
+ */
 const KEPT_SHARE = 5 / 8;
 const LAST_KEPT_SHARE = 3 / 4;
-/** New work may fill this share of the room. The rest is for what cannot be refused, such as the results of writes. */
+/**
+ * New requests may fill this fraction of the memory that connections and watches leave free. The rest is for what
+ * cannot be refused, such as the results of writes.
+ */
 const NEW_WORK_SHARE = 3 / 4;
 
 /** The accounts of one principal, or of one address. */
@@ -108,7 +114,7 @@ export class MemoryAccounting {
     return this.slack < 0;
   }
 
-  /** Whether a few more connections would use up what connections and watches may keep. */
+  /** Whether the memory budget for open connections and watches has room for only a few more connections. */
   get crowded(): boolean {
     return this.kept + MODEST_BYTES > this.limit * LAST_KEPT_SHARE;
   }

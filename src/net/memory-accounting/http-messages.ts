@@ -3,7 +3,7 @@ import { type Account, CHUNK_BYTES } from "./accounting.ts";
 
 /** A request whose body is charged to its connection's account until its response has ended. */
 export class CountedRequest extends IncomingMessage {
-  /** Set while the response is open. */
+  /** The memory account that the body is charged to. Null once the response has closed. */
   account: Account | null = null;
   #receivedBytes = 0;
   #countedBytes = 0;

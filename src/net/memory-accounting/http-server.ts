@@ -53,7 +53,7 @@ class CountedConnection {
   /** The newest request, until its body is complete. */
   #request: CountedRequest | null = null;
   #openResponses = 0;
-  /** How much of the current chunk has become headers of requests, or the bodies of requests before `#request`. */
+  /** The bytes of the latest socket read that were parsed as headers, or as bodies of requests before `#request`. */
   #parsedBytes = 0;
   /** The bytes since the last request or part of a body. They can only be unfinished headers or trailers. */
   #unparsedBytes = 0;
@@ -97,7 +97,8 @@ class CountedConnection {
     // Drop a destroyed socket's buffered data. The socket ignores `pause`, which fails an assertion in Node's server.
     if (this.#socket.destroyed) return void this.#socket.removeAllListeners("data");
     const request = this.#request;
-    // Node discards the body of a request that is already answered. With a `Content-Length`, it has no trailers.
+    // Charge nothing for the body of an already answered request, because Node discards it. That needs a
+    // `Content-Length`, which rules out trailers that the parser would buffer.
     const isDiscarded = request?.account === null && request.headers["content-length"] !== undefined;
     const parsedBytes = isDiscarded ? length : this.#parsedBytes + (request?.takeReceivedBytes() ?? 0);
     const bytes = parsedBytes > 0 ? Math.max(0, length - parsedBytes) : this.#unparsedBytes + length;

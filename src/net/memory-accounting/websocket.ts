@@ -1,7 +1,10 @@
 import type { WebSocket } from "ws";
 import { LIMITS } from "../../base/limits.ts";
 
-/** Options for a WebSocket. Each fragment takes far more memory than its bytes, and `answerPings` sends the pongs. */
+/**
+ * Options that bound a WebSocket's memory. They limit a message's fragments, each of which costs far more than its
+ * bytes, and turn off automatic pongs, which `answerPings` sends instead.
+ */
 export const BOUNDED_WEBSOCKET = { autoPong: false, maxFragments: LIMITS.messageFragments.value } as const;
 
 /** How many pongs may wait for the other side to read. */

@@ -6,7 +6,10 @@ export interface Competitor {
   usedMs: number;
 }
 
-/** The credit of a competitor that was idle. It exceeds a time slice, so that one goes before those still waiting. */
+/**
+ * How far before the queue's virtual clock a competitor starts after being idle. It is more than a time slice, so that
+ * this competitor runs before those that are already waiting.
+ */
 const HEAD_START_MS = 1;
 
 /**

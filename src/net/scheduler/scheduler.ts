@@ -7,7 +7,7 @@ const DIRECT_MS = 8;
 const QUEUED_MS = 3;
 /** How long one queue runs before the next is chosen. */
 const TIME_SLICE_MS = 0.5;
-/** For how many of its time slices a queue counts as heavy after its last piece of heavy work. */
+/** For how many time slices a task queue stays subject to throttling after `markAsHeavy`. */
 const HEAVY_SLICES = 8;
 
 /** The flow of all clients that have shown no credentials although they are required. */
@@ -21,9 +21,9 @@ export interface ScheduledQueue {
   readonly flow: string;
   readonly tasks: (() => void)[];
   usedMs: number;
-  /** The flow on whose clock `usedMs` counts. */
+  /** The flow in which this queue last waited. `usedMs` is comparable only with other queues of that flow. */
   queuedIn: Flow | null;
-  /** The queue is heavy while this is above 0. */
+  /** For how many more time slices the queue may be throttled, because it did expensive work; see `markAsHeavy`. */
   heavySlices: number;
 }
 
@@ -58,7 +58,7 @@ export class Scheduler {
   #untilMs: number | null = null;
   #anticipatedMs = 0;
   #ranHeavyQueue = false;
-  /** The heavy queues that wait for the end of a rest. Null if there is no rest. */
+  /** The queues with expensive work that are paused because the member is short of CPU. Null outside such a pause. */
   #resting: ScheduledQueue[] | null = null;
 
   constructor(loop: EventLoop) {
@@ -103,7 +103,7 @@ export class Scheduler {
   #enqueue(queue: ScheduledQueue): void {
     let flow = this.#flows.get(queue.flow);
     if (flow === undefined) {
-      // Reuse the queue's former flow object, so that the flow and its queues keep their used time across a rest.
+      // Reuse the queue's former flow object, so that a pause by `Throttle` does not reset the time that it has used.
       flow =
         queue.queuedIn?.name === queue.flow ? queue.queuedIn : { name: queue.flow, queues: new FairQueue(), usedMs: 0 };
       this.#flows.set(flow.name, flow);

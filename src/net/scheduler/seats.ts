@@ -2,7 +2,7 @@ import { Shares } from "../../base/fair-shares.ts";
 import type { TaskQueue } from "./task-queue.ts";
 import { UNAUTHENTICATED } from "./scheduler.ts";
 
-/** With two seats, one long read does not hold up all other reads of its connection. */
+/** How many seats one connection may hold at once. With two, one long read does not block its other reads. */
 const SEATS_PER_QUEUE = 2;
 
 /** Gives a seat back. Call it exactly once. */
@@ -24,7 +24,10 @@ export class Seats {
   readonly #waiting = new Map<string, Map<TaskQueue, Set<Seated>>>();
   readonly #shares = new Shares();
 
-  /** Once a flow has used its share of `maxWaiting`, each of its task queues may still have one request waiting. */
+  /**
+   * `size` requests may run at once, and `maxWaiting` may wait. A client that has used its share of `maxWaiting` may
+   * still have one request waiting on each connection.
+   */
   constructor(size: number, maxWaiting: number) {
     this.#size = size;
     this.#maxWaiting = maxWaiting;
@@ -41,7 +44,7 @@ export class Seats {
    * it holds.
    */
   request(taskQueue: TaskQueue, seated: Seated): Withdraw | null {
-    // Unauthenticated clients wait by their address, so that the logins of one do not hold up all others.
+    // Queue unauthenticated clients by IP address, so that a flood of logins from one does not hold up the others.
     const flow = taskQueue.flow === UNAUTHENTICATED ? taskQueue.origin : taskQueue.flow;
     const taskQueues = this.#waiting.get(flow) ?? new Map<TaskQueue, Set<Seated>>();
     const requests = taskQueues.get(taskQueue) ?? new Set();
@@ -68,7 +71,7 @@ export class Seats {
     };
   }
 
-  /** Returns whether somebody got a seat. */
+  /** Gives a free seat to the next waiting request, in round-robin order. Returns whether a request got one. */
   #seatNext(): boolean {
     if (this.#taken.size === this.#size) return false;
     for (const [flow, taskQueues] of this.#waiting) {

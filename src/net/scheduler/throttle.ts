@@ -28,7 +28,7 @@ export class Throttle {
   readonly #meter: CpuMeter;
   #last = { nowMs: -Infinity, waitedMs: 0, revision: 0 };
   #writtenAtMs = -Infinity;
-  /** The waiting beyond `WAITING_SHARE`. */
+  /** How much longer the process has recently waited for a CPU than `WAITING_SHARE` allows. */
   #excessMs = 0;
 
   constructor(meter: CpuMeter) {

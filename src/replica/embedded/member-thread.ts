@@ -24,11 +24,11 @@ export class MemberThread {
     this.#worker = new Worker(main, {
       name: `synod ${options.name}`,
       workerData: options,
-      // The application's loaders, agents and credentials are not meant for the member. Nor is Node's warning about
-      // `node:sqlite` meant for the application.
+      // Do not pass the application's Node options, such as loaders, or its credentials to the member's thread. Also
+      // hide Node's warning that `node:sqlite` is experimental.
       execArgv: ["--disable-warning=ExperimentalWarning"],
       env: { ...process.env, NODE_OPTIONS: "", SYNOD_CREDENTIALS: "" },
-      // V8 counts three spaces of this size toward its young generation.
+      // Triple `youngBytes`, the size of one semi-space, because V8's limit for the young generation covers three.
       resourceLimits: { maxYoungGenerationSizeMb: (3 * youngBytes) / MIB, maxOldGenerationSizeMb: oldBytes / MIB },
     });
     this.#worker.on("message", (report: Report) => {

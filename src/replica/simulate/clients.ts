@@ -93,7 +93,8 @@ export class Clients implements Workload {
   }
 
   /**
-   * Sleeps in simulated time. Only the middle of a long sleep is skipped, so other clients act early and late in it.
+   * Sleeps in simulated time. For a long sleep, the clock jumps over all but the first and last `ROUND_MS`, so that
+   * other clients still act at both ends of it.
    */
   #sleep(ms: number, wake: () => void): void {
     if (ms <= 2 * ROUND_MS || ms > MAX_SLEEP_MS) return this.#after(ms, wake);

@@ -92,8 +92,8 @@ export class Evaluation {
     if (difference === null) return;
     const { name, state } = this.input;
     const [path, first, second] = difference;
-    // A call of the clock may be harmless, for example for a log line. Blame it only if replaying its first reading
-    // reproduces the first effect.
+    // Blame calls such as `Date.now()` only if a rerun with the original time and seed reproduces the first effect.
+    // Such a call may be harmless, for example in a log line.
     const used = [...this.effect.used];
     const cause =
       used.length > 0 && name === "apply" && this.#differenceTo(this.on(state)) === null

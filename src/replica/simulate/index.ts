@@ -64,7 +64,8 @@ async function search(
     if ("story" in outcome) {
       const again = await runSeed(seed);
       if ("story" in again && again.story === outcome.story) throw failure(outcome, seed);
-      // Report the first seed, because the failure depends on module variables that the earlier runs have changed.
+      // Rerunning this seed gave another outcome, so the failure depends on variables outside the state. Report the
+      // first run's seed, because earlier runs may have changed those variables.
       throw failure(
         outcome,
         first,

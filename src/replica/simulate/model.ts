@@ -131,14 +131,20 @@ export class Model {
     return evaluation;
   }
 
-  /** The first position from `from` on with the state that a query saw. A linearizable query always has one. */
+  /**
+   * The first log position at or after `from` at which the model had `state`. Throws if there is none, because the
+   * query that saw `state` was then not linearizable.
+   */
   positionOf(state: unknown, from: number): number {
     for (let position = from; position <= this.steps.length; position++)
       if (isSame(state, this.stateAt(position))) return position;
     throw new Violation("a query saw a stale state");
   }
 
-  /** Checks the newest state. `queries` led to the newest command. */
+  /**
+   * Checks the user's invariant and snapshot functions on the newest state. `queries` are those that the client made
+   * before the newest command, for the failure report.
+   */
   checkState(nowMs: number, queries: readonly Evaluation[] = []): void {
     const state = this.stateAt(this.steps.length);
     within(this.surroundings(nowMs), () => this.#checkSnapshot(state));

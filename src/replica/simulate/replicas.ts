@@ -17,7 +17,7 @@ import type { Model, Sent } from "./model.ts";
 
 export type UserComputer = Computer<Member<UserState>>;
 
-/** In the log, each command has the index of its `Sent`. */
+/** A command as the simulation logs it: with an index that identifies its `Sent` record. */
 type Numbered = readonly [index: number, command: unknown];
 type NumberedCalls = Calls<Numbered, unknown, typeof QUERIES>;
 

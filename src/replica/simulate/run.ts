@@ -42,7 +42,8 @@ export async function run(
   try {
     model.checkState(replicas.nowMs);
     for (const computer of cluster.active()) computer.start();
-    // A new cluster serves only once it has the machine's version, and that needs all members.
+    // Start clients and faults only once all members are at the machine's version. A new cluster does not serve before
+    // that, and needs all members to get there.
     const hasBegun = (): boolean =>
       cluster.members.every(({ member }) => member?.state.version === (machine.version ?? 1));
     await world.run(bounds.recoveryMs, hasBegun);
@@ -55,8 +56,8 @@ export async function run(
     await cluster.expectEmptyQueues();
     replicas.checkRefused();
   } catch (thrown) {
-    // Prefer the first recorded failure. A failed check rejects a command on one member only, so the engine may report
-    // that too.
+    // Prefer the first recorded failure, because `thrown` may be only its consequence: a failed check rejects a command
+    // on one member alone, which the engine may report too.
     const error = world.failure ?? thrown;
     if (error instanceof SynodError && error.code === "SYNOD_ERR_BAD_REQUEST") throw error;
     const advice = "a bug in synod, if your snapshot functions are deterministic. Please report it with the seed.";

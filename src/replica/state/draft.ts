@@ -122,7 +122,7 @@ function indexOf(name: string | symbol): number {
  * without being read. A hole becomes `undefined`.
  */
 class ArrayDraft extends Draft {
-  /** The items have the keys from `#start` to `#end`, unless `#order` lists them. */
+  /** The items' internal keys are the integers from `#start` up to `#end`, unless `#order` lists them explicitly. */
   #start = 0;
   #end = (this.base as unknown[]).length;
   #order: number[] | undefined;
@@ -318,7 +318,7 @@ class CollectionDraft extends Draft {
       case "forEach":
         return void [...this.#each((key, value) => (first as Function).call(second, value, key, this.proxy))];
       default:
-        // `union` and its relatives only read, but they need a real Set.
+        // Run methods such as `union` on a temporary copy, because they need a real Set and do not change it.
         return native.call(new Set(this.#keys()), first);
     }
   }

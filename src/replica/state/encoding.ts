@@ -15,7 +15,7 @@ import {
   ownWeight,
 } from "./plain-data.ts";
 
-/** The first tags stand for `CONTAINERS`, and the last ones for `CONSTANTS`. */
+/** The type byte of an encoded value. 0 to 4 are the `CONTAINERS`, and those from 12 on are the `CONSTANTS`. */
 const TAG = { u32: 5, number: 6, text: 7, illFormedText: 8, bigint: 9, bytes: 10, date: 11, constants: 12 };
 const CONSTANTS: readonly unknown[] = [undefined, null, false, true, NaN];
 const float = new DataView(new ArrayBuffer(8));

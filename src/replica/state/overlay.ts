@@ -2,7 +2,7 @@ import { notice } from "./built-ins.ts";
 import { ACCESS, type Access, type Container, isSameLeaf, ownWeight, weigh } from "./plain-data.ts";
 import type { Place, Tree } from "./tree.ts";
 
-/** Stands in for a Map whose keys are indexes. A scan of a long array would spend most of its time in a real one. */
+/** A map from array indexes to values, backed by an array. A real Map would dominate the time of a long scan. */
 class ByIndex {
   readonly #values: unknown[] = [];
   readonly #keys: number[] = [];
@@ -37,7 +37,8 @@ export abstract class Overlay {
   #replaced: Map<unknown, unknown> | undefined;
   #removed: Set<unknown> | undefined;
   /**
-   * The added keys, which come after those of the base. A key that was removed and added again is also in `#removed`.
+   * The entries that the command added, which come after the container's original ones. A key that was removed and
+   * added again is also in `#removed`.
    */
   #added: Map<unknown, unknown> | undefined;
   #writes: (readonly [key: unknown, value: unknown])[] | undefined;
@@ -50,10 +51,10 @@ export abstract class Overlay {
     this.#access = ACCESS[kind];
   }
 
-  /** Returns an overlay for a value in the base, or else a copy of it. */
+  /** Wraps a value of the original container in an overlay, or copies it, so that changes do not reach the original. */
   protected abstract open(value: object): unknown;
 
-  /** The name under which the user's code knows a key. */
+  /** Translates an internal key to the one that the user's code sees, such as an array item's current index. */
   nameOf(key: unknown): unknown {
     return key;
   }

@@ -16,7 +16,7 @@ export interface Contents {
   readonly values: readonly unknown[];
 }
 
-/** One way to handle all containers. */
+/** A common interface for reading and writing objects, arrays, Maps and Sets. */
 export interface Access<Node = unknown, Key = unknown> {
   create(): Node;
   contents(node: Node): Contents;
@@ -143,7 +143,7 @@ export function copy<T>(value: T, path: unknown[]): T {
   }) as T;
 }
 
-/** Makes a container, which holds what `take` returns for each value. */
+/** Builds an object, array, Map or Set from keys and values, and passes each value through `take`. */
 export function build(
   kind: Container,
   { keys, values }: Contents,

@@ -9,7 +9,7 @@ import { Tree } from "./tree.ts";
 /** How much of the state to encode in one step. It takes about a millisecond (rule 26, bounded work). */
 const STEP_BYTES = bound("plainDataStepBytes", 32 * 1024);
 
-/** Encodes the output of `copy`. Each piece is valid until the next one. */
+/** Encodes plain data, as `copy` returns it, in pieces. They share a buffer, so each is valid only until the next. */
 export function* piecesOf(value: unknown, before?: ReadonlyMap<unknown, Contents>): Generator<Uint8Array> {
   const [encoder, writer] = [new Encoder(value, before), new ByteWriter()];
   while (!encoder.write(writer.reset(), STEP_BYTES.value)) yield writer.view();

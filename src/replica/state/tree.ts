@@ -89,7 +89,10 @@ export class Tree {
     if (this.#isChecking) throw badData(["A getter"], "changed the state after apply had returned");
   }
 
-  /** Gives a place to a container that was in the state before, and returns it. */
+  /**
+   * Records that an existing container sits under `key` of `up` in the new state, and returns the container. Throws if
+   * it appears twice, or is nested too deeply.
+   */
   keep(overlay: Overlay, up: Place | undefined, key: unknown): unknown {
     const place = below(up, key, overlay);
     checkUnshared(overlay.place, place);
@@ -115,14 +118,14 @@ export class Tree {
     return build(kind, ACCESS[kind].contents(value), (inner, name) => this.add(kind, inner, place, name));
   }
 
-  /** Like `take`, for a key that is new too. */
+  /** Returns what the state stores under a newly added key, like `take`. Also validates the key and counts its size. */
   add(kind: Container, value: unknown, up: Place, key: unknown): unknown {
     if (kindOf(key) !== "primitive") throw badData(pathOf(up), BAD_KEY);
     if (kind !== "array") this.gain += ownWeight(key);
     return kind === "set" ? undefined : this.take(value, up, key);
   }
 
-  /** Checks the depth of a value that has moved down without being read. */
+  /** Throws if a value is nested too deeply. This is for unread values whose parent has moved to a deeper level. */
   fit(node: unknown, up: Place, key: unknown): void {
     const kind = kindOf(node);
     if (!isContainer(kind)) return;

@@ -55,8 +55,8 @@ export interface AccessFile {
   readonly audience?: string;
   readonly issuer?: string;
   /**
-   * A second audience, valid only for the ServiceAccounts of one namespace. With it, their manifests do not have to
-   * name that namespace.
+   * A second accepted token audience, valid only for the ServiceAccounts of one namespace. It lets their pods'
+   * manifests request a token without naming that namespace.
    */
   readonly local?: { readonly namespace: string; readonly audience: string };
   /** The public keys that sign ServiceAccount tokens, as a JWKS. */
@@ -116,8 +116,8 @@ const accessFile = object<AccessFile>(
 );
 
 /**
- * A sentence about the first rule whose token is not listed, or null. Such a file is still valid: you end a token by
- * removing it, and refusing that file would keep the token alive.
+ * A warning about the first rule that names an unlisted token, or null. It is not an error, because you revoke a token
+ * by removing it from the list, and refusing that file would keep the token valid.
  */
 export function unknownTokenIn({ tokens = [], rules }: AccessFile): string | null {
   const names = new Set(tokens.map(({ name }) => name));

@@ -122,7 +122,7 @@ export class Authenticator {
     return account;
   }
 
-  /** The messages of `jose` can quote parts of the token, so none of them is passed on. */
+  /** Turns a JWT error of the `jose` library into ours. Its message is dropped, because it can quote the token. */
   #explain({ code, claim, payload }: { code?: string; claim?: string; payload?: JWTPayload }): SynodError {
     if (code === "ERR_JWT_EXPIRED") return this.#wrongTime("it expired at", Number(payload?.exp) * 1000);
     if (claim === "nbf") return this.#wrongTime("it is valid from", Number(payload?.nbf) * 1000);

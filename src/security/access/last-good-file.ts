@@ -59,7 +59,7 @@ export class LastGoodFile<T> {
     if (!found.isFile() || found.size > this.#maxBytes)
       throw new Error(`${this.#name} must be a file of at most ${this.#maxBytes / 1024} KiB.`);
     const bytes = await readFile(path);
-    // Decoding would replace invalid bytes with U+FFFD, so a rule's prefix would cover other keys than intended.
+    // Refuse invalid UTF-8. Decoding would turn it into U+FFFD, so an access rule's prefix would cover the wrong keys.
     if (this.#name.endsWith(".json") && !isUtf8(bytes)) throw new Error(`${this.#name} is not UTF-8.`);
     return bytes.toString();
   }

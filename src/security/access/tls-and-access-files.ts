@@ -13,9 +13,9 @@ export interface Validity {
 
 type Certificate = Validity & { readonly pair: CertifiedKey };
 
-/** Admits only clients with the cluster key. */
+/** The fallback if `access.json` is unusable, or required but missing. It admits only the cluster key. */
 const CLOSED: AccessFile = { clients: "Require", rules: [] };
-/** The size limit of a Kubernetes Secret. */
+/** The size limit of `access.json` and `ca.crt`, which is that of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;
 /** The size limit of `tls.pem`. Peers get its certificates too, and OpenSSL refuses a chain of over 100 KiB. */
 const MAX_TLS_BYTES = 64 * 1024;
@@ -93,7 +93,7 @@ export class SecurityFiles {
       tls: this.#tls.fingerprint,
       ca: this.#ca.fingerprint,
       certificateExpiresMs: this.validity?.expiresMs ?? null,
-      // Without a directory, no file is expected.
+      // Report no missing files if the member was given no key directory.
       problems: this.#directory === undefined ? [] : problems.filter((problem) => problem !== null),
     };
   }

@@ -9,11 +9,14 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 /** Units of time. */
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
-/** Long, because every client must learn of a new CA. */
+/** The default lifetime of a CA. It is long, because replacing a CA means updating every client. */
 const CA_LIFETIME_MS = 10 * YEAR_MS;
-/** The lifetime is long because a cluster can outlive its controller. */
+/**
+ * The default lifetime of other certificates. It is long, because a cluster can outlive the Kubernetes controller that
+ * renews them.
+ */
 const LEAF_LIFETIME_MS = 2 * YEAR_MS;
-/** The maximum length that X.509 allows. */
+/** The longest common name that X.509 allows. */
 const MAX_COMMON_NAME = 64;
 
 export interface Validity {

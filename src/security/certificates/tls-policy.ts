@@ -12,14 +12,14 @@ export interface TlsPolicyOptions {
 
 type Version = "TLSv1.2" | "TLSv1.3";
 
-/** The fields have the names that `node:tls` uses. */
+/** The allowed cipher suites and TLS versions, as options for `node:tls`. */
 export interface TlsPolicy {
   readonly ciphers?: string;
   readonly minVersion?: Version;
   readonly maxVersion?: Version;
 }
 
-/** As in Go, a list of suites does not restrict TLS 1.3. */
+/** The cipher suites of TLS 1.3. As in Go, they stay enabled whatever `--cipher-suites` lists. */
 const TLS13_SUITES = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
 /** RC4 and 3DES suites. Old configurations still list them, but OpenSSL lacks them, so they are never offered. */
 const BROKEN_SUITE = /^TLS_(RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/;

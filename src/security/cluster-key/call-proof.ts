@@ -1,7 +1,10 @@
 import { timingSafeEqual } from "node:crypto";
 import type { KeyRing } from "./key-ring.ts";
 
-/** A caller with the cluster key starts each TLS connection with this request. Both sides send the header. */
+/**
+ * The first request on a TLS connection from a caller with the cluster key. The caller and the member each prove in
+ * `PROOF_HEADER` that they hold the key.
+ */
 export const PROOF_PATH = "/v1/key-proof";
 export const PROOF_HEADER = "synod-proof";
 

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 
 const BYTES = 32;
-/** From RFC 9266, channel bindings for TLS 1.3. */
+/** The label for deriving a connection's id from its TLS secrets (RFC 9266, channel bindings for TLS 1.3). */
 const LABEL = "EXPORTER-Channel-Binding";
 
 /**

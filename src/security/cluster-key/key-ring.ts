@@ -5,7 +5,7 @@ interface RingKey {
   readonly fingerprint: string;
 }
 
-/** Room for the last two reads of the key directory, each of which yields up to two keys. */
+/** The most cluster keys accepted at once: `current` and `previous` from the last two reads of the key directory. */
 const MAX_KEYS = 4;
 
 /**

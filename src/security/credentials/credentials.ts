@@ -60,7 +60,7 @@ export async function loadCredentials(
 ): Promise<TokenCredentials & { readonly token: string | undefined }> {
   try {
     const given = typeof credentials === "string" ? await readDirectory(credentials) : credentials;
-    // Node takes an empty `ca` as a request to trust all public CAs.
+    // Refuse an empty CA, because Node would take it as a request to trust all public CAs.
     if (given.ca === "") throw new Error("the CA is empty");
     const token = (typeof given.token === "function" ? await given.token() : given.token)?.trim();
     if (token !== undefined && !/^[\x21-\x7e]+$/.test(token))

@@ -128,7 +128,7 @@ export class IdempotencyTable implements StateTable {
     this.#add({ ordinal, owner: readOwnerName(reader), key, timeMs, recorded });
   }
 
-  /** Entries must be added oldest first. */
+  /** Adds an entry to the indexes by key and by age. Entries must be added oldest first. */
   #add(entry: IdempotencyEntry): void {
     const scope = scopeOf(entry.owner);
     this.#byScope.set(scope, (this.#byScope.get(scope) ?? new Map()).set(entry.key, entry));

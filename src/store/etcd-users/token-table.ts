@@ -15,12 +15,15 @@ export interface Token extends EtcdPrincipal {
   readonly expiresAtMs: number;
 }
 
-/** At this limit, a new login evicts the oldest token of the user with most, whose client then logs in again. */
+/**
+ * The most login tokens. At this limit, a login evicts the oldest token of the user who has the most, whose client then
+ * logs in again.
+ */
 export const MAX_TOKENS = LIMITS.logInTokens.value;
 
 /**
- * Evicting a token older than this is routine and raises no alert, because only evictions remove tokens, so every table
- * fills up with time. The value is etcd's default lifetime of a token.
+ * Evicting a login token older than this (etcd's default token lifetime) does not count as reaching a limit. Such
+ * evictions are routine: expired tokens stay in the table, so it always fills up in the end.
  */
 const ROUTINE_AGE_MS = 300_000;
 /**

@@ -3,7 +3,7 @@ import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
 import { decodeName } from "./etcd-principal.ts";
 
-/** Ordered to match etcd's enum values. */
+/** The kinds of access that a role can grant, in the order of etcd's `Permission.Type` enum. */
 export const ACCESS_TYPES = ["read", "write", "readWrite"] as const;
 
 /** Access to a range of keys. `start` and `end` have the same meaning as in a `KeyRange`. */
@@ -28,7 +28,7 @@ export type UserChange =
   /** Gives the command's principal a token. The member that received the request has checked the password. */
   | { readonly kind: "logIn"; readonly tokenHash: string; readonly expiresAtMs: number };
 
-/** The index is the first byte of an encoded change, so only append. */
+/** The kinds of change to users and roles. Only append, because a kind's index is the first byte of its encoding. */
 const KINDS: readonly UserChange["kind"][] = [
   "enable",
   "disable",
@@ -66,7 +66,7 @@ export function writeUserChange(writer: ByteWriter, change: UserChange): ByteWri
   return writer;
 }
 
-/** Keeps no reference to the bytes. Throws `DecodeError`. */
+/** Decodes a change to users or roles. The result shares no memory with the input. Throws `DecodeError`. */
 export function readUserChange(reader: ByteReader): UserChange {
   const kind = KINDS[reader.u8()];
   if (kind === undefined) throw new DecodeError("unknown change to users");

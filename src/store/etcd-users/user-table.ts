@@ -48,7 +48,7 @@ const MAX_TABLE_BYTES = LIMITS.usersBytes.value;
 const MAX_ENTRY_BYTES = LIMITS.userBytes.value;
 /** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
-/** The cache is cleared when it holds this many permissions. */
+/** The cache of each user's merged permissions is cleared when it holds this many permissions in total. */
 const MAX_CACHED_PERMISSIONS = bound("cachedPermissions", 100_000);
 
 /** The part of the table that code outside the state machine may use. */

@@ -32,7 +32,7 @@ export interface Lease {
 export type Grant = Pick<Lease, "id" | "ttlMs"> & Partial<Pick<Lease, "nonce" | "owner" | "implicit">>;
 
 const RECORD_KIND = 7;
-/** The size of a record without the name of its owner, which fills the rest. */
+/** The size of a lease's record in a snapshot, without the owner's name at its end. */
 const RECORD_BYTES = 1 + 4 * 8 + 2;
 /** The approximate size of a lease, in bytes. */
 const LEASE_BYTES = 256;
@@ -133,8 +133,9 @@ export class LeaseTable implements StateTable {
   }
 
   /**
-   * Gives each lease its whole TTL, because its holder may have renewed it just before the earlier cluster ended. New
-   * ids continue above any that the earlier cluster could have issued. `nowMs` is in milliseconds since 1970.
+   * Marks all leases as inherited, after a restore or a recovery. Each gets its whole TTL, because its holder may have
+   * renewed it just before the earlier cluster ended. New ids continue above any that the earlier cluster could have
+   * issued. `nowMs` is in milliseconds since 1970.
    */
   inherit(logTimeMs: number, nowMs: number): void {
     for (const lease of this.copy()) this.renew({ ...lease, inherited: true }, logTimeMs);

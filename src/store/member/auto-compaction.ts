@@ -29,11 +29,11 @@ const DISK_SHARE = 1 / 3;
  * snapshot.
  */
 const ROOMY_SHARE = 0.8;
-/** History may keep this share even if the state is above `ROOMY_SHARE`. */
+/** History may keep this share of the quota even if the state is above `ROOMY_SHARE`. */
 const MIN_HISTORY_SHARE = 0.1;
 /** Once the state takes this share, even the newest history is compacted. */
 export const TIGHT_SHARE = 0.95;
-/** A compaction frees this much more than it must, so that not every write needs one. */
+/** A compaction frees this share of the quota more than it must, so that not every write needs another compaction. */
 const STEP_SHARE = 0.02;
 
 /**
@@ -78,7 +78,7 @@ export class Compactor {
     return this.#member.mayPropose && this.#member.memory.own.usedBytes >= ROOMY_SHARE * this.#budget;
   }
 
-  /** Call this often: the shorter the interval, the sooner memory is freed. */
+  /** On the leader, proposes a compaction if one is due. The more often it is called, the sooner memory is freed. */
   tick(): void {
     const history = this.#member.state;
     const keep = this.#retention;
@@ -142,7 +142,8 @@ export class Compactor {
     const room = ROOMY_SHARE * budget - rest;
     const excess = readable - Math.max(room, MIN_HISTORY_SHARE * budget);
     if (excess < 0) return 0;
-    // Stop before the last revision that would have to go, because it may be a huge delete that somebody wants to undo.
+    // Keep the newest of the revisions that would have to be compacted, because it may be a huge delete that somebody
+    // wants to undo.
     const target = lastToFree(excess) - 1;
     return history.bytesBetween(compactRevision, target) > 0 ? target : 0;
   }

@@ -43,7 +43,7 @@ export class HistoryHolds {
     this.#member.state.history.holdFrom(this.#watches.size + this.#responses.size > 0 ? 0 : Infinity);
   }
 
-  /** Call this often: the shorter the interval, the sooner memory is freed. */
+  /** Frees compacted history that no reader needs any more, or that no longer fits in memory. Call it often. */
   tick(): void {
     if (this.isHolding) {
       this.#member.state.history.holdFrom(Math.max(this.#needed(), this.#affordable()));

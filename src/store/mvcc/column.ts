@@ -10,7 +10,7 @@ export class Column {
     return this.#chunks.length * CHUNK_LENGTH * 4;
   }
 
-  /** `index` must be below the highest index set so far, or in the same chunk. */
+  /** The number at `index`. Its chunk must exist: `set` must have been called for that chunk or a later one. */
   get(index: number): number {
     return (this.#chunks[index >>> CHUNK_SHIFT] as Uint32Array)[index & CHUNK_MASK] as number;
   }

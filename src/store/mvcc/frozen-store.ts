@@ -31,7 +31,7 @@ export class FrozenStore implements FrozenTable {
   readonly #tree: KeyTree;
   readonly #pin: Pin;
   readonly #release: () => void;
-  /** The position of the first change, and the position after the last. */
+  /** The frozen part of the history's log of changes: its first position, and the position after its last. */
   readonly #start: number;
   readonly #end: number;
   #released = false;
@@ -67,7 +67,7 @@ export class FrozenStore implements FrozenTable {
       .u53(this.#end - this.#start);
   }
 
-  /** Each record holds at most slightly more than a slab, or one large version. */
+  /** Writes all frozen versions as snapshot records. A record holds about a slab of versions, or one large version. */
   *writeRecords(writer: ByteWriter): Generator<void, void, undefined> {
     const versions = this.#versions;
     const cursor = new KeyCursor(this.#tree, ALL_KEYS.start);
@@ -143,8 +143,8 @@ export class FrozenStore implements FrozenTable {
   }
 
   /**
-   * The address of the first version of a key to serialize: the one just before the retained changes, unless the key
-   * did not exist then.
+   * The address of the oldest version of a key that a snapshot needs: the one that was current just before the
+   * compacted revision, or the next one if the key did not exist then.
    */
   #oldest(number: number): number {
     const base = this.#versions.at(number, this.#pin.compactRevision - 1);

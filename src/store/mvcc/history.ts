@@ -33,7 +33,7 @@ export class History {
   #compactRevision = 0;
   #heldRevision = 0;
   #neededRevision = Infinity;
-  /** The memory that the changes of each group have made obsolete, by the group's number. */
+  /** For each group of `GROUP_LENGTH` consecutive changes, the memory that compacting them would free. */
   readonly #groupBytes = new Map<number, number>();
   #uncompactedBytes = 0;
   readonly #groupDeletions = new Map<number, number>();
@@ -93,8 +93,8 @@ export class History {
   }
 
   /**
-   * The most changes that a read at `revision` must pass: all later ones, and the deletions since the last compaction.
-   * It is the same on all members.
+   * An upper bound on the changes that a read at `revision` must skip: all later ones, and the deletions since the last
+   * compaction. It is the same on all members.
    */
   changesToPass(revision: number): number {
     return this.end - Math.max(this.since(revision + 1) - this.#deletions, this.since(this.#compactRevision));
@@ -153,13 +153,16 @@ export class History {
     return this.#sum(this.since(from), this.since(to), Infinity).bytes;
   }
 
-  /** The last revision that must go to free `bytes`, counted from revision `from`. `Infinity` if all is too little. */
+  /**
+   * The last revision whose history must be dropped, starting at revision `from`, to free `bytes`. `Infinity` if even
+   * dropping all history frees less.
+   */
   revisionReaching(from: number, bytes: number): number {
     const { position } = this.#sum(this.since(from), this.end, bytes);
     return position === this.end ? Infinity : this.#versions.revision(this.versionAt(position));
   }
 
-  /** Adds up obsolete bytes. It stops at `end`, or at the change with which they would reach `limit`. */
+  /** Sums the memory that compacting the changes from `position` to `end` would free. Stops before reaching `limit`. */
   #sum(position: number, end: number, limit: number): { position: number; bytes: number } {
     let bytes = 0;
     while (position < end) {

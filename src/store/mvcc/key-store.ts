@@ -64,8 +64,8 @@ export interface StoreBytes {
   /** The part of `history` that the changes after the last compaction have added. It is the same on all members. */
   readonly uncompacted: number;
   /**
-   * The rest of `history` once `reclaim` is done, and 0 until then. Watches from the compacted revision need what that
-   * revision replaced, so only a compaction at a later revision frees it. Held history counts here too.
+   * The part of `history` that the last compaction could not free; 0 until `reclaim` is done. It has the versions that
+   * the compacted revision replaced, which a watch from there needs, and history held for slow readers.
    */
   readonly leftOver: number;
   /** All memory that the store holds, including the gaps between versions. */
@@ -217,8 +217,8 @@ export class KeyStore implements StateTable {
   }
 
   /**
-   * A read of the past must visit every key that did not exist then. This returns the key at which it should pause, or
-   * null if it can read the whole range in one step.
+   * The key at which a read of a past revision should yield, or null if it can read the range in one step. Even a read
+   * with few results can be long, because it also visits the keys that did not exist at that revision.
    */
   pauseAt(range: ReadRange, revision: number): Uint8Array | null {
     if (isOneKey(range) || this.#isNewest(revision)) return null;
@@ -228,7 +228,7 @@ export class KeyStore implements StateTable {
     return number !== 0 && this.#isBeforeEnd(number, range) ? this.#versions.key(this.#versions.newest(number)) : null;
   }
 
-  /** How many of synod's own keys the range leaves out, after the latest write. */
+  /** How many of synod's own keys, such as those of locks, a `dataOnly` range hides after the latest write. */
   countLeftOut(range: DataRange): number {
     return range.dataOnly && !isOneKey(range) ? countIn(this.#ownKeys, range) : 0;
   }
@@ -237,7 +237,7 @@ export class KeyStore implements StateTable {
     return leasedOnly ? this.#leased : this.#tree;
   }
 
-  /** Whether a read of the range returns the record at `at`, which is an address within the range's bounds, or 0. */
+  /** Whether a read returns the version at address `at`: it must exist (not 0), and with `leasedOnly` have a lease. */
   #shows({ leasedOnly }: ReadRange, at: number): boolean {
     return leasedOnly ? this.#versions.isLeased(at) : at !== 0;
   }

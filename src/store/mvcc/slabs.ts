@@ -1,6 +1,6 @@
 import { assert } from "../../base/codec/assert.ts";
 
-/** 64 KiB. A reader's view keeps its whole slab in memory, so slabs are kept small. */
+/** The size of a slab: 64 KiB. It is small, because a view of one value keeps its whole slab in memory. */
 const SLAB_WORDS = 16 * 1024;
 /** Items larger than a quarter of a slab get their own slab. */
 const SHARED_PART = 4;
@@ -10,8 +10,8 @@ const MAX_UNUSED_PART = 4;
 const ZEROS = 16;
 const ADDRESSES = 2 ** 32;
 /**
- * Each slab takes the addresses of a whole slab, however short it is. So short slabs are only made while less than a
- * quarter of the addresses is in use, and the store can hold 13 GiB of items of any size.
+ * A large item gets a shorter slab of its own only while less than a quarter of the address space is in use, because a
+ * short slab uses up as many addresses as a full one. So the store can hold 13 GiB of items of any size.
  */
 const SHORT_SLABS_PART = 4;
 const NOTHING = new Uint32Array(0);

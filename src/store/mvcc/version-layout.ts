@@ -40,7 +40,7 @@ export const DELETED = 1 << 31;
 /** The high bits of the key's length in `FLAGS`, and how far they are shifted. */
 const LONG_KEY = 7 << 21;
 const LONG_KEY_SHIFT = 10;
-/** These bits are always 0 in a snapshot. */
+/** The bits of a version's `FLAGS` word that must be 0 in a valid snapshot. */
 const UNUSED = ~(HIGH_BITS | LONG_KEY | LEASED | DETAILED | DELETED);
 
 const VALUE_BITS = 21;

@@ -51,7 +51,7 @@ export interface VersionsOptions {
 }
 
 export interface NewVersion {
-  /** The number of its key. */
+  /** The number that identifies the version's key, from `addKey`. */
   readonly number: number;
   readonly key: Uint8Array;
   /** Null if the key is deleted. */

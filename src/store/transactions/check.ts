@@ -10,7 +10,7 @@ import type { Operation, Transaction } from "./transaction.ts";
 export interface TransactionLimits {
   /** The most compares, and the most steps in a branch. A nested transaction gets only what its parents left unused. */
   readonly branchSteps: number;
-  /** These count all branches together, including those of nested transactions. */
+  /** The most steps and conditions in all branches together, including those of nested transactions. */
   readonly totalSteps: number;
   readonly totalConditions: number;
 }

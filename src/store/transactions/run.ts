@@ -156,7 +156,10 @@ class TransactionRun {
     return this.#wrote ? this.#keys.writing : this.#keys.store.revision;
   }
 
-  /** Steps on a single key run without a generator of their own, which would cost as much as the step itself. */
+  /**
+   * Runs the steps of a branch. Puts and simple deletes are plain calls, because a generator for each would cost as
+   * much as the step itself.
+   */
   *branch({ steps }: Branch): Steps<OperationResult[]> {
     const results: OperationResult[] = [];
     for (const { operation, nested } of steps) {
@@ -228,7 +231,7 @@ class TransactionRun {
   /** Returns as many of the items as fit in the response. */
   #take(items: readonly RangeItem[]): readonly RangeItem[] {
     const taken = cut(items, Infinity, this.#room);
-    // Once an item is left out, so are all later ones: there must be no gap.
+    // Once a record does not fit, leave no room for later ones, so that the returned records have no gap.
     this.#room = taken.length < items.length ? 0 : this.#room - sizeOf(taken);
     return taken;
   }

@@ -10,7 +10,7 @@ export interface SeenPart extends KeyRange {
 export interface Changes {
   /** The ranges of the earlier steps that wrote. Each overlaps the step's range. */
   readonly earlier: readonly KeyRange[];
-  /** Whether the step itself or a later one wrote there. */
+  /** Whether the step itself or a later one wrote a key in the step's range. */
   readonly later: boolean;
 }
 

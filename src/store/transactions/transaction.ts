@@ -11,7 +11,7 @@ export type Relation = "equal" | "notEqual" | "greater" | "less";
  */
 export type Compare = DataRange & { readonly relation: Relation } & (
     | { readonly target: "version" | "createRevision" | "modRevision"; readonly operand: number }
-    /** The create revision. This condition never holds for a key whose lease is inherited. */
+    /** Compares the create revision, but never holds if the key's lease was inherited through a restore or recovery. */
     | { readonly target: "fencingToken"; readonly operand: number }
     | { readonly target: "lease"; readonly operand: LeaseId }
     | { readonly target: "value"; readonly operand: Uint8Array }

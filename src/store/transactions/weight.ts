@@ -10,7 +10,7 @@ import { COMMANDS } from "../command-table.ts";
 import { decodeCommand } from "../commands.ts";
 import { commandStart, withoutEtcdPrincipal } from "../etcd-users/etcd-principal.ts";
 
-/** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
+/** The weight of one step or condition, in scanned keys. A transaction's first `FREE_PARTS` add no weight. */
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
 /**

@@ -19,7 +19,7 @@ export interface WatchOptions {
 /** The watches of a member, which it serves only while it is up to date and in contact with a leader. */
 export class MemberWatches extends WatchHub {
   readonly #member: Member<StoreState>;
-  /** When this member was last in contact with a leader, in awake time. */
+  /** When this member was last in contact with a leader, on a clock that leaves out pauses of the process. */
   #contactMs = 0;
   /**
    * The highest slot known to be chosen when a check first found this member in contact with a leader; null until then.

@@ -1,6 +1,6 @@
 import { bound } from "../../../base/codec/bound.ts";
 
-/** One entry is kept for each second in which the store changed, so this covers at least the last ten minutes. */
+/** The most samples of the revision. There is at most one per second, so they cover at least ten minutes. */
 const MAX_ENTRIES = bound("revisionAges", 600);
 const MS_PER_ENTRY = 1_000;
 

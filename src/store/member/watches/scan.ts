@@ -70,9 +70,12 @@ interface Group extends KeyRange {
 const FULL_BYTES = bound("fullWatchBatchBytes", 256 * 1024);
 /** A batch of this size is sent even if more changes of its revision follow. */
 const SPLIT_BYTES = bound("splitWatchBatchBytes", 1024 * 1024);
-/** A revision is interrupted only after this many changes and matches, so that most revisions arrive in one piece. */
+/**
+ * A scan yields within a revision only after this many changes and matches with watched ranges, so that most revisions
+ * reach their watchers in one batch.
+ */
 const WORK_PER_REVISION = bound("workPerRevision", 2048);
-/** Encoding this many bytes is one unit of work, and adding a watcher to a scan is this many units. */
+/** Costs in `TimeLimit`'s units of work: the bytes encoded per unit, and the units for adding a watcher to a scan. */
 const BYTES_PER_WORK = 64;
 export const MOVE_WORK = 4;
 /** The overhead of a change in a message, in bytes, without its key and values. */
@@ -92,7 +95,7 @@ export class Scan {
   readonly #unsent = new Set<Group>();
   /** Sends one batch in each step, and yields the work that this took. */
   #sending: Iterator<number> | null = null;
-  /** No change lies between this position and `position`, so waiting watchers in between have missed nothing. */
+  /** Waiting watchers from here up to `position` can still join the scan, because no change lies in between. */
   #reached: HistoryPosition;
   #revision: number;
   #skip: number;

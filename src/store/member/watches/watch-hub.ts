@@ -28,9 +28,9 @@ const SCAN_SHARE_MS = 50;
  */
 const CROWD = bound("watcherCrowd", 16);
 /**
- * How often idle watchers get a progress notification. Each needs its own message, which costs far more than the change
- * itself, so about 100 are notified per second. Each watcher is still notified at least once a second, as long as that
- * takes less than a tenth of the member's time.
+ * Each watcher adds this much to the interval between progress notifications, so that about 100 are sent per second,
+ * because each needs its own message. The interval stops growing at one second, unless the notifications would then
+ * take over a tenth of the member's time.
  */
 const PROGRESS_MS_PER_WATCHER = 10;
 /** The longest interval between progress notifications. */
