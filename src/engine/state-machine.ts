@@ -53,7 +53,10 @@ export interface CommandRules {
    * messages).
    */
   isLeaderOnly?(command: Uint8Array): boolean;
-  /** The length of a prefix that says who sent it. Senders get fair shares of the expensive writes. */
+  /**
+   * The length of the command's prefix that identifies its sender. The engine uses that prefix to share the capacity
+   * for writes fairly among senders.
+   */
   senderBytes?(command: Uint8Array): number;
   /** Merges writes of one proposal into fewer commands. `ResultRules.separate` then gives each write its result. */
   join?<W extends { readonly command: Uint8Array }>(writes: readonly W[]): JoinedWrites<W>;

@@ -33,8 +33,8 @@ export class Acceptor {
 
   constructor(context: Context, recovered: RecoveredState) {
     this.#context = context;
-    // Include the snapshot's promise, because the process may have crashed after an installed snapshot became durable,
-    // but before the WAL record of that promise did.
+    // Restore the promise from the WAL or the snapshot, whichever is higher. The snapshot's can be higher if the
+    // process crashed after installing a peer's snapshot, but before the WAL record of its promise was durable.
     this.#promised = maxBallot(recovered.promised, recovered.snapshot?.promised ?? ZERO_BALLOT);
     this.#ownRound = recovered.ownRound;
     this.#through = context.log.last;
@@ -52,8 +52,8 @@ export class Acceptor {
   }
 
   /**
-   * Opens a new ballot for this member, higher than every ballot that it promised, used or heard of. Returns it with
-   * its record number.
+   * Creates the ballot for this member's next campaign, above every ballot that it has promised, used or heard of. Also
+   * returns the number of the WAL record that stores the new ballot.
    */
   openBallot(aboveRound: number): { ballot: Ballot; record: number } {
     const round = Math.max(this.#ownRound, this.#promised.round, aboveRound) + 1;
@@ -109,8 +109,8 @@ export class Acceptor {
     assert(ballotsEqual(ballot, this.#promised), "an acceptor reports only to the ballot that it has promised");
     const lastSlot = entries.at(-1)?.slot ?? log.last;
     const nextSlot = lastSlot < log.last ? ((lastSlot + 1) as Slot) : null;
-    // The reported entries may still be on their way to the disk, so the reply waits for all of them and not only for
-    // the promise.
+    // Send the reply only once all WAL records so far are durable, and not just the promise's record, because the
+    // entries that it reports may not be synced yet.
     outbox.sendWhenDurable(from, {
       type: "promise",
       ballot,

@@ -69,12 +69,15 @@ export class Backlog {
     assert(this.#unchosenSizes.length > 0 || this.#unchosenBytes === 0, "no bytes wait when no slot does");
   }
 
-  /** Whether the oldest slot had waited much longer than any vote takes, at the last `checkStall`. */
+  /** Whether the oldest unchosen proposal had waited much longer than a vote takes, as of the last `checkStall`. */
   get stalled(): boolean {
     return this.#stalled;
   }
 
-  /** Updates `stalled`. Followers detect the same stall later, and then replace the leader: see `ChosenStall`. */
+  /**
+   * Sets `stalled` if the oldest proposal has waited too long to be chosen. If the stall lasts, the followers notice it
+   * too and replace the leader: see `ChosenStall`.
+   */
   checkStall(): void {
     const { nowMs, timings, timeouts } = this.#context;
     const waitedMs = nowMs - this.#waitingSinceMs;

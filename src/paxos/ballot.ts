@@ -17,9 +17,9 @@ export const ZERO_BALLOT: Ballot = Object.freeze({ round: 0, memberId: NO_MEMBER
 type PlainBallot = { readonly round: number; readonly memberId: string };
 
 /**
- * A ballot for people, such as `7.4821`: the round, and the start of its owner's id as a number of four digits. So a
- * ballot that reads higher is higher. The owner's name would mislead, because ids break ties. Two members can share a
- * number, with a chance of 1 in 9,000, so code must use `compareBallots`.
+ * Formats a ballot for display, such as `7.4821`: the round, then the owner's member id scaled to four digits. It shows
+ * the id and not the name, so that the texts compare like the ballots. Two members get the same four digits with a
+ * chance of 1 in 9,000, so code must use `compareBallots`.
  */
 export function ballotText({ round, memberId }: PlainBallot): string {
   if (round === 0) return "-";

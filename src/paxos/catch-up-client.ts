@@ -13,11 +13,14 @@ export class CatchUpClient {
   /** The highest slot that another member reported as chosen, and the member to fetch from. */
   #reportedThrough: Slot = 0 as Slot;
   #reportedBy: MemberId | null = null;
-  /** Whether a window of delivered entries still waits to be applied. */
+  /** Whether more than `maxInflightBytes` of chosen entries wait to be applied. If so, no more are fetched. */
   #backlogged = false;
   /** The earliest time of the next request. */
   #waitUntilMs = 0;
-  /** A gap in the received entries: its first slot, and whether a request has reported it. Null after a timeout. */
+  /**
+   * The first slot missing from the entries that a peer has sent, and whether we have asked for a resend. It is cleared
+   * when a request is repeated after a timeout.
+   */
   #gap: { readonly fromSlot: number; reported: boolean } | null = null;
   /** `log.chosenThrough` at the last check, to detect progress. */
   #progressThrough: Slot = 0 as Slot;
@@ -52,7 +55,10 @@ export class CatchUpClient {
     return this.#backlogged || this.#context.log.chosenThrough >= this.#reportedThrough ? null : this.#reportedBy;
   }
 
-  /** Missing entries are often on their way: a heartbeat can overtake an accept. Wait a moment before asking. */
+  /**
+   * How long to wait before requesting missing entries. They are often still on their way, because a heartbeat can
+   * overtake the accept that carries them.
+   */
   #graceMs(): number {
     return this.#context.timings.heartbeatMs / 2;
   }
@@ -147,7 +153,10 @@ export class CatchUpClient {
     return true;
   }
 
-  /** The peer may have missed all of this removed member's notices while the link was down, so reset the backoff. */
+  /**
+   * Resets the backoff of `contactVoters`, by which a removed member tells the voters what is chosen. The peer whose
+   * link has just opened may have missed all earlier notices.
+   */
   linkOpened(): void {
     this.#nextNoticeMs = 0;
     this.#noticeDelayMs = 0;

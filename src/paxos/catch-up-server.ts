@@ -31,7 +31,10 @@ export class CatchUpServer {
     this.#acceptor = acceptor;
   }
 
-  /** Handles a request. Slots above `through`, if it is given, reach the peer in accepts. */
+  /**
+   * Answers a peer's request for chosen entries. A leader passes `through` to leave out the later slots, which it
+   * already sends to that peer in accepts.
+   */
   answer(peer: MemberId, { fromSlot, gap, through = Infinity }: CatchUp & { readonly through?: number }): void {
     const known = gap ? undefined : this.#streams.get(peer);
     const stream = known ?? { window: new SendWindow(), from: fromSlot, next: fromSlot, through };
@@ -80,8 +83,8 @@ export class CatchUpServer {
       // Read enough for several messages, because disk reads run one at a time and each takes several event loop turns.
       const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
       if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });
-      // The entries are deleted, so the peer needs a snapshot. Require only one that reaches the start of our log,
-      // because the peer may already be installing an older snapshot than our newest.
+      // The requested entries are deleted, so tell the peer to fetch a snapshot. Any snapshot that covers the deleted
+      // slots will do, because the peer may already be installing one that is older than our newest.
       else this.#offerSnapshot(peer, log.deletedThrough);
       return true;
     }

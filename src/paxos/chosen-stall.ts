@@ -17,7 +17,7 @@ export class ChosenStall {
   readonly #learner: Learner;
   /** The highest slot known to be chosen at the last update. */
   #chosenThrough = 0 as Slot;
-  /** The promise at the last update. A new ballot restarts the wait, so a leader does not inherit an old stall. */
+  /** The promised ballot at the last `update`. A change resets the timer, so a new leader inherits no stall. */
   #ballot: Ballot = ZERO_BALLOT;
   /** When an accepted slot began to wait without any progress; null if none is waiting. */
   #waitingSinceMs: number | null = null;
@@ -49,7 +49,8 @@ export class ChosenStall {
     this.update();
     const { nowMs, timings, timeouts } = this.#context;
     const waitedMs = nowMs - (this.#waitingSinceMs ?? nowMs);
-    // This runs for every accept, so test the constant lower bound before computing the measured timeout.
+    // `diskStallMs` is a lower bound of `chosenStallMs`. Test it first, because it is cheap and this runs for every
+    // accept.
     return waitedMs >= timings.diskStallMs && waitedMs >= timeouts.chosenStallMs;
   }
 }

@@ -72,13 +72,13 @@ export interface CoreOptions {
   readonly boot?: number;
 }
 
-/** The state of a core, as its owner sees it. */
+/** The role, leader and log positions of a member, as `PaxosCore.status` reports them. */
 export interface CoreStatus {
   readonly role: Role;
   readonly leader: MemberId | null;
   /** The highest ballot that this member has promised. It is the leader's, if this member follows one. */
   readonly ballot: Ballot;
-  /** Whether this member is the leader and its barrier is chosen. */
+  /** Whether this member leads and may serve clients, because its barrier (its first new entry) is chosen. */
   readonly ready: boolean;
   /**
    * Whether this member heard from its leader within the last election timeout. On the leader: whether it heard from a
@@ -133,7 +133,7 @@ export class PaxosCore {
   readonly #transfer: LeadershipTransfer;
   readonly #diskStall: DiskStall;
   readonly #chosenStall: ChosenStall;
-  /** The disk keeps the entries above this slot for a peer, even if a snapshot covers them. Null: it keeps none. */
+  /** The WAL keeps the entries above this slot for lagging peers, despite snapshots; null if it keeps none. */
   #keptAbove: Slot | null = null;
 
   constructor(options: CoreOptions) {
@@ -467,7 +467,7 @@ export class PaxosCore {
     return this.#election.timeoutMs;
   }
 
-  /** The measurements, and the timeouts that follow from them. */
+  /** The measured round trips and disk sync times, and the timeouts that are derived from them. */
   get timeouts(): Omit<Timeouts, "note" | "forget"> {
     return this.#context.timeouts;
   }
@@ -500,17 +500,20 @@ export class PaxosCore {
     return this.#leader !== null;
   }
 
-  /** The first chosen slot that this leader has not announced yet; null if there is none. */
+  /** The first slot that is chosen, but that this leader has not told its followers about; null if there is none. */
   get unannounced(): Slot | null {
     return this.#leader?.replication.unannounced ?? null;
   }
 
-  /** Whether this leader delays new entries to followers that its quorum does not need, until the input `release`. */
+  /**
+   * Whether this leader has sent new entries to only enough followers for a quorum. The caller must soon pass the input
+   * `release`, which sends them to the rest.
+   */
   get holdsBack(): boolean {
     return this.#leader?.replication.holdsBack ?? false;
   }
 
-  /** Whether the caller should batch new commands instead of proposing them now. The input `release` ends the wait. */
+  /** Whether the caller should hold new commands back, so that more share one slot. `release` ends the wait. */
   get collects(): boolean {
     return this.#leader?.replication.collects ?? false;
   }
@@ -538,7 +541,7 @@ export class PaxosCore {
     return this.#context.log;
   }
 
-  /** On a leader: members that catch up will ask for the entries above this slot. Null if no member does. */
+  /** On a leader, the last chosen slot of the follower that is furthest behind; null if none is catching up. */
   get laggingThrough(): Slot | null {
     return this.#leader?.followers.laggingThrough ?? null;
   }

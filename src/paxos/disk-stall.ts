@@ -25,7 +25,10 @@ export class DiskStall {
     this.#progressAtMs = this.#context.nowMs;
   }
 
-  /** Notes new records, if there are any. Call this before the caller takes them. */
+  /**
+   * Starts the stall timer if there are new WAL records and none was waiting before. Call it before the records are
+   * handed to the disk.
+   */
   noteRecords(): void {
     const { outbox, nowMs } = this.#context;
     if (outbox.lastRecord === this.#recordedThrough) return;

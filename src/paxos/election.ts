@@ -15,7 +15,7 @@ import type { PreVoteReply } from "./messages.ts";
  */
 const LINK_LOSS_DELAY_MS = 20;
 
-/** Replies count for this many of the latest rounds of pre-votes, because a slow reply can be several rounds late. */
+/** How many pre-vote rounds stay open for replies, because a slow reply can arrive several retries later. */
 const MAX_OPEN_PRE_VOTES = bound("openPreVotes", 16, 2);
 
 /**
@@ -56,7 +56,7 @@ export class Election {
   #candidate: { readonly memberId: MemberId; readonly untilMs: number } | null = null;
   /** When to ask for pre-votes. Null: not decided yet. */
   #deadlineMs: number | null = null;
-  /** No timeout starts a pre-vote before this time. */
+  /** Until this time, an election timeout does not make this member ask for pre-votes. Set by `abstain`. */
   #abstainsUntilMs = 0;
   /** The rounds of pre-votes that can still win, oldest first. */
   #preVotes: PreVoteRound[] = [];
@@ -167,8 +167,8 @@ export class Election {
   }
 
   /**
-   * Whether this member collects these pre-votes because `leader` asked it to take over. The leader keeps leading in
-   * the meantime. The invitation lapses after one election timeout.
+   * Whether this pre-vote round belongs to a leadership transfer from `leader`, which keeps leading in the meantime.
+   * False once the round is one election timeout old.
    */
   #isInvitedBy(leader: MemberId, { invitation, startedAtMs }: PreVoteRound): boolean {
     return invitation?.memberId === leader && this.#context.nowMs - startedAtMs < this.timeoutMs;
@@ -201,7 +201,10 @@ export class Election {
     return this.#promiseRecord;
   }
 
-  /** Prolongs the support for a candidate while the promise to it still waits for this member's disk. */
+  /**
+   * Keeps refusing rivals of the candidate that this member supports. Called while the promise to that candidate is
+   * still being synced.
+   */
   extendSupport(): void {
     if (this.#candidate !== null) this.noteCampaign(this.#candidate.memberId);
   }
@@ -218,7 +221,10 @@ export class Election {
     this.#deadlineMs = null;
   }
 
-  /** This member's leadership or campaign ended, or a higher ballot appeared. */
+  /**
+   * Resets the election state and schedules the next pre-vote. Called when this member's leadership or campaign has
+   * ended, or a higher ballot has appeared.
+   */
   lost(retry: "soon" | "later"): void {
     if (this.#leader === this.#context.self) this.#leader = null;
     this.#candidate = null;
@@ -238,8 +244,8 @@ export class Election {
   }
 
   /**
-   * Keeps a member that is shutting down from campaigning until two election timeouts after `deadlineMs`. If its
-   * successor does not lead by that deadline, every other voter then gets to campaign first.
+   * Keeps a leader that is shutting down from being elected again. `deadlineMs` is when its leadership transfer times
+   * out. It does not campaign for two more election timeouts, so that every other voter gets to campaign first.
    */
   abstain(deadlineMs: number): void {
     this.#abstainsUntilMs = deadlineMs + 2 * this.timeoutMs;
@@ -316,7 +322,8 @@ export class Election {
     const nonce = this.#context.nextNonce();
     const round = { nonce, granted: new Set([self, invitation?.memberId ?? self]), startedAtMs: nowMs, invitation };
     this.#preVotes = [...this.#preVotes.slice(1 - MAX_OPEN_PRE_VOTES.value), round];
-    // Schedule the next round of pre-votes. Wait longer if a leader is still in contact, because it can answer reads.
+    // Schedule a retry in case this pre-vote fails. Wait longer if the leader is stuck but still in contact, because
+    // that leader can at least answer reads.
     if (invitation === null && this.inContactWithLeader) this.#waitElectionTimeout();
     else if (invitation === null) this.#waitRetry();
     this.#reason = invitation === null ? this.#whyLeaderless() : "handover";
@@ -335,7 +342,10 @@ export class Election {
     return this.inContactWithLeader ? "leaderStuck" : "leaderSilent";
   }
 
-  /** Returns true if a quorum supports a campaign. A reply counts only for its own round. One round wins at most. */
+  /**
+   * Counts a reply toward the pre-vote round that asked for it. Returns true if that round now has a quorum, so that
+   * this member may campaign. At most one of the open rounds wins.
+   */
   handlePreVoteReply(from: MemberId, message: PreVoteReply): boolean {
     this.noteRound(message.promised.round);
     const round = this.#preVotes.find(({ nonce }) => nonce === message.nonce);
@@ -361,7 +371,8 @@ export class Election {
   }
 
   /**
-   * A new cluster has no leader to wait for. A member that took part before gives the leader time to send a heartbeat.
+   * Schedules the first pre-vote after startup. It comes soon in a new cluster, which has no leader. A restarted member
+   * waits an election timeout for the leader's heartbeat.
    */
   #waitFirst(): void {
     if (this.#heardAtMs === null) this.#waitRetry();

@@ -30,7 +30,7 @@ export function writeMemberId(writer: ByteWriter, memberId: MemberId): ByteWrite
 }
 
 export function readMemberId(reader: ByteReader): MemberId {
-  // Member ids are random, so the first byte almost always finds the right entry in the cache of recently read ids.
+  // Look the id up in a cache that is indexed by its first byte. Ids are random, so they rarely collide there.
   const place = reader.peek();
   const known = readLast[place];
   if (known !== undefined && reader.readsAs(known.bytes)) return known.memberId;

@@ -23,7 +23,7 @@ export class Progress {
   readonly peer: MemberId;
   /** The next slot to send. */
   next: Slot;
-  /** Accepts bring the member every slot from this one on. It must fetch earlier ones that it lacks. */
+  /** The first slot that the leader sends this member in accepts. The member fetches earlier ones by catch-up. */
   streamFrom: Slot;
   /** The last slot that the member acknowledged at this ballot, or does not need. */
   through: Slot;
@@ -67,8 +67,9 @@ export class Progress {
   }
 
   /**
-   * Whether another accept may be in flight. One that skips entries must wait for all earlier ones, or the member would
-   * ask for entries that are still on their way.
+   * Whether flow control allows another accept to this member. If its next entries have left the leader's memory, the
+   * accept will skip them. It must then wait until all earlier accepts are acknowledged, or the member would ask for
+   * entries that are still on their way.
    */
   hasRoom({ log, limits }: Context): boolean {
     return this.next <= log.truncatedThrough ? this.window.isEmpty : this.window.bytes < limits.maxInflightBytes;
@@ -80,7 +81,10 @@ export class Progress {
     this.heardAtMs = nowMs;
   }
 
-  /** Records a reply to a heartbeat. The newest reply counts, because a restart can lower `chosenThrough`. */
+  /**
+   * Records the member's progress from a heartbeat reply. It takes the newest `chosenThrough` and not the highest,
+   * because a restart can lower it.
+   */
   report({ nonce, chosenThrough, durableThrough }: HeartbeatReply): void {
     if (nonce < this.answeredNonce) return;
     this.answeredNonce = nonce;

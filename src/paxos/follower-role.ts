@@ -38,8 +38,8 @@ export class FollowerRole {
     const { acceptor, learner, catchUpServer } = this.#parts;
     if (!this.#followsBallot(from, message.ballot)) return acceptor.reject(from, message.ballot);
     const { configuration, self } = this.#context;
-    // A removed member accepts nothing above the entry that removed it. It sends that entry instead, because the
-    // proposer may not know it yet (rule 18, leaver still helps).
+    // A removed member accepts nothing above the entry that removed it. It replies with what it knows to be chosen
+    // instead, because the proposer may not know of the removal yet (rule 18, leaver still helps).
     const left = !isMember(configuration, self) && message.firstSlot > learner.configurationSlot;
     if (left) return catchUpServer.answer(from, { type: "catchUp", fromSlot: message.firstSlot, gap: false });
     acceptor.answerAccept(from, message);
@@ -98,8 +98,8 @@ export class FollowerRole {
     if (refuted) proposer.stepDown("higherBallot", "later");
     if (values.length > 0) this.#adoptPromise(message.promised);
     learner.handleChosenEntries(from, message);
-    // Count the votes again. A voter does not acknowledge chosen slots that have left its memory, so its votes for
-    // later slots count only once the leader has learned those slots too.
+    // A leader counts its votes again, because the entries just learned may close a gap below them. Such a gap arises
+    // when a voter does not acknowledge chosen slots that have left its memory.
     proposer.leader?.countVotes();
   }
 

@@ -91,7 +91,10 @@ export class Followers {
     return this.#peers.get(peer)?.lags !== false || this.#context.behind.has(peer);
   }
 
-  /** The lowest `chosenThrough` of the members that catch up; null if none does. They will ask for what follows. */
+  /**
+   * The lowest `chosenThrough` of the members that are catching up; null if there are none. The log above it is still
+   * needed for them.
+   */
   get laggingThrough(): Slot | null {
     let slot = Infinity;
     for (const { peer, lags, linkUp, answeredNonce, chosenThrough } of this.#peers.values())
@@ -114,7 +117,7 @@ export class Followers {
     return best?.peer ?? null;
   }
 
-  /** Whether `one` would serve sooner than `other` as the next leader. In an idle cluster only their speed differs. */
+  /** Whether `one` is a better next leader than `other`: it has more of the log or, in a tie, votes faster. */
   #servesSooner(one: Progress, other: Progress): boolean {
     const { behind, timeouts } = this.#context;
     if (one.lags !== other.lags) return other.lags;

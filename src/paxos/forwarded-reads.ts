@@ -14,7 +14,7 @@ import { MAX_OPEN_ROUNDS, OVERLAP_AFTER_MS } from "./read-index.ts";
 export class ForwardedReads {
   readonly #context: Context;
   #waiting: number[] = [];
-  /** The unanswered requests, oldest first, each with the reads that arrived since the one before. */
+  /** The unanswered read index requests, oldest first, each with the ids of the reads that wait for it. */
   #asked: { nonce: number; reads: number[]; atMs: number }[] = [];
 
   constructor(context: Context) {
@@ -30,8 +30,8 @@ export class ForwardedReads {
     const { nowMs, outbox } = this.#context;
     if (leader === null) return this.abandon();
     if (nowMs < this.quietUntilMs(leader)) return;
-    // At the limit of open requests, the new request takes over the reads of the newest one. The older requests stay,
-    // because their answers should arrive sooner.
+    // If too many read index requests are open, replace the newest one and move its reads to the new request. Keep the
+    // older requests, because their answers should arrive sooner.
     const replaced = this.#asked.length >= MAX_OPEN_ROUNDS.value ? (this.#asked.pop()?.reads ?? []) : [];
     const nonce = this.#context.nextNonce();
     this.#asked.push({ nonce, reads: replaced.concat(this.#waiting), atMs: nowMs });

@@ -59,7 +59,10 @@ export type Input =
   | { readonly type: "logRead"; readonly read: LogRead; readonly values: readonly ValueBytes[] }
   /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
-  /** The disk keeps the entries above this slot for a peer, even if a snapshot covers them. Null: it keeps none. */
+  /**
+   * Reports that the WAL keeps the entries above slot `above` for lagging peers, even if a snapshot covers them. Null
+   * if it keeps none.
+   */
   | { readonly type: "logKept"; readonly above: Slot | null }
   /** The size of the chosen entries that are not applied yet. While it is large, the core fetches no more. */
   | { readonly type: "unapplied"; readonly bytes: number }
@@ -257,7 +260,10 @@ export interface Effects {
   readonly events: readonly PaxosEvent[];
 }
 
-/** The role of a member. `removed`: its latest configuration does not contain it. `fenced`: see that input. */
+/**
+ * The role of a member. `removed`: its latest configuration does not contain it. `fenced`: it may not vote, for example
+ * because its disk has failed.
+ */
 export type Role = "leader" | "follower" | "candidate" | "learner" | "removed" | "fenced";
 
 /** Time limits, in milliseconds of the core's clock. The two timeouts are lower bounds: see `Timeouts`. */

@@ -89,8 +89,9 @@ export class Leader {
       const control = decodeControlValue(value);
       if (control?.kind === "configuration") return this.#enterLater(slot, control.configuration);
     }
-    // Propose one new entry after the adopted values; reads wait until it is chosen. The first time, that entry is the
-    // barrier. After a later membership change it is a no-op, because a ballot has only one barrier.
+    // After the values from phase 1, propose one entry of this leader's own, and hold reads until it is chosen. After
+    // an election that entry is the barrier, which marks the start of this leadership. After a membership change it is
+    // a no-op, because a ballot has only one barrier.
     this.#readsWaitFor = this.#proposeValue(
       encodeValue(
         this.#barrierSlot === null
@@ -161,7 +162,8 @@ export class Leader {
   #becomeReady(): void {
     this.#ready = true;
     this.#context.outbox.emit({ type: "leaderReady", ballot: this.ballot });
-    // Send a heartbeat at once, because clients of the previous leader are waiting for the outcome of their writes.
+    // Tell the followers at once what is chosen, because the previous leader's clients are waiting for the outcome of
+    // their writes.
     this.replication.heartbeat();
   }
 
@@ -209,7 +211,7 @@ export class Leader {
   #enterConfiguration(): void {
     const adopted = this.reconfiguration.enter();
     if (adopted === null) return;
-    // The new voters may have reported some slots as chosen. These slots need not be proposed again.
+    // Resume proposing at the first unchosen slot, which skips those that the new voters have reported as chosen.
     this.phaseTwo.continueAt(adopted.firstSlot);
     this.#proposeAdopted(adopted.values);
     this.replication.trackMembers();

@@ -11,9 +11,8 @@ import type { Prepare, Resign, TransferLeadership } from "./messages.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
 
 /**
- * A leader that is being removed, or whose disk lags, asks a voter to take over. If that fails, it does not ask the
- * same voter again for this long. Membership changes are retried for as long, so each request asks every voter at most
- * once.
+ * How long a leader waits before it asks the same voter to take over again, when it is being removed or its disk lags.
+ * This equals the time for which a membership change is retried, so one removal asks each voter at most once.
  */
 const HANDOVER_BACK_OFF_MS = 10_000;
 
@@ -97,9 +96,9 @@ export class LeadershipTransfer {
   }
 
   /**
-   * A leader hands over before it is removed, and the next leader makes the change. Returns why this leader refuses
-   * `request`, or null. If no voter took over, the others might be unable to elect a leader, so it stays unless
-   * forced.
+   * If `request` would remove this leader, starts a leadership transfer and returns `notLeader`, so that the next
+   * leader makes the change. If no voter can take over, returns `noSuccessor` unless forced, because the others might
+   * be unable to elect a leader. Null means that the request may proceed.
    */
   beforeChange(leader: Leader, request: ChangeRequest): ChangeFailure | null {
     const { change, force } = request;
@@ -140,7 +139,7 @@ export class LeadershipTransfer {
     followerRole.noteLeader(from, message.ballot, message.chosenThrough);
     election.noteResignation();
     const { successor } = message;
-    // If the successor is gone too, this member acts as if the leader had crashed.
+    // If the successor that the leader named is unreachable, start an election as if the leader had crashed.
     if (this.#context.linksDown.has(successor)) election.linkClosed(from);
     else if (successor !== this.#context.self) followerRole.handlePrepare(successor, expectedPrepare(message));
     else if (this.#mayTakeOver) proposer.campaign();
@@ -163,8 +162,8 @@ export class LeadershipTransfer {
 }
 
 /**
- * The prepare that the successor is about to send. An acceptor may always promise, so it is safe to answer this even if
- * the successor never opens that ballot.
+ * Predicts the prepare that a resigning leader's successor will send, so that a voter can promise without waiting for
+ * it. That is safe even if the successor never campaigns, because an acceptor may always promise.
  */
 function expectedPrepare({ ballot, successor, chosenThrough }: Resign): Prepare {
   const next = { round: ballot.round + 1, memberId: successor };

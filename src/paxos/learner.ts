@@ -128,8 +128,8 @@ export class Learner {
     this.#recordedThrough = Math.max(this.#recordedThrough, handle.slot) as Slot;
     this.catchUp.snapshotInstalled();
     this.#proposals.abandonThrough(handle.slot);
-    // Fail the proposals from before the snapshot's latest leader. Applying that leader's barrier would normally do so,
-    // but the snapshot has replaced that entry.
+    // Fail this member's proposals from ballots below that of the snapshot's leader. That normally happens when the new
+    // leader's barrier (its first entry) is applied, but the snapshot has replaced that entry.
     this.#proposals.abandonAboveBarrier(handle.leaderBallot, handle.slot);
   }
 

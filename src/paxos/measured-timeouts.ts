@@ -4,12 +4,18 @@ import type { Latency, Timings } from "./interface.ts";
 
 /** The ceiling of the election timeout, unless its lower bound is higher. It allows for a round trip of about 1 s. */
 const MAX_ELECTION_TIMEOUT_MS = 3_000;
-/** The ceiling of every timeout that waits for a disk. With the wait for a probe, a hung disk is found within 9 s. */
+/**
+ * The upper limit of every timeout that waits for a disk. An idle disk gets a probe write every 3 s, so a hung one is
+ * detected within 9 s.
+ */
 const MAX_DISK_WAIT_MS = 6_000;
 
 /** A heartbeat may be this many round trips late before its sender counts as lost. */
 const LATE_ROUND_TRIPS = 3;
-/** A sync may take this many times as long as the slowest recent one. Starting a new segment takes several syncs. */
+/**
+ * A disk counts as stalled after this multiple of its slowest recent sync. The margin allows for starting a new WAL
+ * segment, which takes several syncs.
+ */
 const LATE_SYNCS = 4;
 
 const UNMEASURED: Latency = { roundTripMs: 0, syncMs: 0 };
@@ -99,7 +105,7 @@ export class Timeouts {
     return clamp(Math.max(electionTimeoutMs, 2 * this.commitMs) * 2 ** timedOut, electionTimeoutMs, MAX_DISK_WAIT_MS);
   }
 
-  /** How long a leader waits for `target` to take over: it votes for what is outstanding, and then campaigns. */
+  /** The timeout of a leadership transfer. It allows `target` to accept the pending entries, and then to campaign. */
   transferMs(target: MemberId): number {
     const contactMs = this.contactMs(target);
     return clamp(contactMs + 2 * this.voteMs(target), contactMs, MAX_DISK_WAIT_MS);
@@ -110,7 +116,10 @@ export class Timeouts {
     return clamp(heartbeatMs + LATE_ROUND_TRIPS * roundTripMs, electionTimeoutMs, MAX_ELECTION_TIMEOUT_MS);
   }
 
-  /** The time of the slowest voter in the fastest quorum. Voters without a measurement are left out. */
+  /**
+   * The latency of the fastest quorum, by the measure `timeOf`. With three voters, that is the second lowest value.
+   * Peers without a measurement are left out.
+   */
   #ofQuorum(timeOf: (latency: Latency) => number): number {
     const configuration = this.#configuration();
     const times: number[] = [];

@@ -53,8 +53,8 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
       return faultOfOwner(from, message.ballot) ?? faultInValues(message.values);
     case "accepted": {
       if (message.from > message.through + 1) return "its range runs backwards";
-      // Check for votes on unproposed slots only at the current ballot. At an earlier ballot, this member may have
-      // proposed slots that a power loss then erased from its log.
+      // Reject a vote for a slot that this leader never proposed. Check only votes for its current ballot, because a
+      // power loss may have erased from its log what it proposed at an earlier one.
       const { leader } = receiver;
       const isCurrent = leader !== null && ballotsEqual(message.ballot, leader.ballot);
       return isCurrent && message.through >= leader.nextSlot ? "it accepts what was never proposed" : null;

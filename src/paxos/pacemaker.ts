@@ -64,9 +64,9 @@ export class Pacemaker {
   }
 
   /**
-   * When to probe the disk. A follower with a full disk writes no probe, to keep its reserve for promises and deletes.
-   * Nor does a member without a leader: it may be on a restored volume, and probes would raise the record count by
-   * which its peers notice that (rule 13, lost disk, new member).
+   * When to write the next probe, an empty WAL record that tests the disk. A follower with a full disk writes none, to
+   * save space for promises and deletes. Nor does a member without a leader: peers recognize a restored volume by its
+   * low count of WAL records, and probes would raise that count (rule 13, lost disk, new member).
    */
   get #probeAtMs(): number {
     const { proposer, election, diskStall } = this.#parts;
@@ -126,14 +126,14 @@ export class Pacemaker {
     const { proposer, learner, election } = this.#parts;
     learner.catchUp.noteChosen(from, message.chosenThrough);
     if (proposer.leader !== null || proposer.phaseOne !== null || !election.handlePreVoteReply(from, message)) return;
-    // This member may have learned of its removal while its pre-vote was under way.
+    // Campaign only if this member is still a voter. It may have learned of its removal during the pre-vote.
     if (isVoter(this.#context.configuration, this.#context.self)) proposer.campaign();
   }
 
   /**
-   * The sender has promised a higher ballot, so this member must campaign again above it. That holds for a leader too:
-   * otherwise the sender would reject all its messages forever (rule 7, pre-vote). Its followers grant the pre-vote. If
-   * another member has since become leader, that member's followers refuse.
+   * Handles a rejection by a peer that has promised a higher ballot. A candidate loses its election. A leader campaigns
+   * again above that ballot, or the peer would reject its messages forever. The pre-vote keeps it from disturbing a
+   * newer leader, if there is one (rule 7, pre-vote).
    */
   handleReject({ ballot, promised }: Reject): void {
     const { proposer, election } = this.#parts;

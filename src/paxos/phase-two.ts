@@ -66,7 +66,10 @@ export class PhaseTwo {
     return true;
   }
 
-  /** The leader's own vote counts once its record is durable (rule 5, durable first). Returns true if more count. */
+  /**
+   * Counts the leader's own votes in the WAL records up to `record`, which are now durable (rule 5, durable first).
+   * Returns true if that adds a vote.
+   */
   ownDurable(record: number): boolean {
     let done = 0;
     for (const own of this.#ownAccepts) {

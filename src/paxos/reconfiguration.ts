@@ -36,7 +36,9 @@ export class Reconfiguration {
   readonly #context: Context;
   readonly #learner: Learner;
   readonly #ballot: Ballot;
-  /** The configuration between "propose" and "enter"; null if there is none. */
+  /**
+   * The configuration that is proposed but not yet in use, with the phase 1 among its voters; null if there is none.
+   */
   #stage: { readonly slot: Slot; readonly configuration: Configuration; readonly phaseOne: PhaseOne } | null = null;
   /** The slot of the latest configuration that is known to be done. */
   #doneSlot: Slot = 0 as Slot;
@@ -89,7 +91,10 @@ export class Reconfiguration {
     return chosen && !isVoter(this.#context.configuration, this.#context.self);
   }
 
-  /** Another leader got a later configuration chosen. This leader has promises from the wrong voters. */
+  /**
+   * Whether another leader got a configuration chosen after the one that this leader proposed. This leader must then
+   * campaign again, because its promises come from the wrong voters.
+   */
   get overtaken(): boolean {
     return this.#stage !== null && this.#learner.configurationSlot > this.#stage.slot;
   }

@@ -25,7 +25,7 @@ export type WalRecord =
    * record does no harm.
    */
   | { readonly type: "chosen"; readonly through: Slot }
-  /** Has no content. An idle leader writes it to check that its disk still responds (rule 9, stalled disk). */
+  /** An empty record that an idle member writes to check that its disk still responds (rule 9, stalled disk). */
   | { readonly type: "probe" };
 
 /**
@@ -43,7 +43,7 @@ export interface SnapshotHandle {
   readonly leaderBallot: Ballot;
   /** How many barriers have raised `leaderBallot`. Each stands for one election, including the first. */
   readonly leaderChanges: number;
-  /** The newest epochs up to `slot`, in order. */
+  /** Which ballots proposed the recent entries up to `slot`, oldest first. Members compare this to detect a fork. */
   readonly epochs: readonly Epoch[];
   /**
    * The promise of the member that took the snapshot. A member that installs the snapshot promises this ballot too, as

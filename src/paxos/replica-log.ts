@@ -40,7 +40,7 @@ export class ReplicaLog {
   /** The size of the values above `#truncatedThrough`, up to `#chosenThrough`. */
   #chosenBytes = 0;
 
-  /** The entries up to `appliedThrough` start as evicted. */
+  /** Loads the recovered entries into memory. Those up to `appliedThrough` are already applied, and stay on disk. */
   constructor(recovered: RecoveredState, appliedThrough = recovered.snapshot?.slot ?? (0 as Slot)) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
     this.#truncatedThrough = appliedThrough;
@@ -147,7 +147,10 @@ export class ReplicaLog {
     return entries;
   }
 
-  /** The entries above `slot`, in order. A gap can span billions of slots, so this visits the entries instead. */
+  /**
+   * The entries above `slot`, in order. It filters the map, because a loop over slot numbers could have to cross a gap
+   * of billions.
+   */
   above(slot: Slot): LogEntry[] {
     if (slot >= this.#last) return [];
     return [...this.#entries.values()].filter((entry) => entry.slot > slot).sort((a, b) => a.slot - b.slot);
@@ -195,7 +198,8 @@ export class ReplicaLog {
    */
   install(slot: Slot): void {
     assert(slot > this.#chosenThrough, "an installed snapshot is ahead of the log");
-    // A new member can be billions of slots behind, so visit the entries instead of the slots.
+    // Delete the entries that the snapshot covers. Loop over the map and not over slot numbers, because a new member
+    // can be billions of slots behind.
     for (const held of this.#entries.keys()) if (held <= slot) this.#entries.delete(held);
     this.#chosenBytes = 0;
     this.#truncatedThrough = slot;

@@ -50,7 +50,7 @@ export class Replication {
     this.trackMembers();
   }
 
-  /** Call this when a configuration is proposed, entered or done. */
+  /** Updates the set of members to replicate to. Call this at each stage of a membership change. */
   trackMembers(): void {
     this.#followers.track(this.#leader.reconfiguration);
     this.#thrift.track([...this.#followers.all()]);
@@ -91,7 +91,8 @@ export class Replication {
       // If the member's next entry has left memory, skip all chosen slots. The member fetches those by catch-up.
       if (progress.next <= log.truncatedThrough) progress.rewind((log.chosenThrough + 1) as Slot);
       const message = made.get(progress.next) ?? this.#phaseTwo.acceptFrom(progress.next);
-      // A delayed accept does not count as announcing `chosenThrough`, because the other followers do not get it.
+      // Note that the followers have been told `chosenThrough`, unless this is a delayed accept to a follower outside
+      // the fastest quorum. The other followers do not get that message.
       if (isNeeded) this.#toldThrough = message.chosenThrough;
       if (message.values.length === 0) return;
       made.set(message.firstSlot, message);
@@ -133,8 +134,8 @@ export class Replication {
     const progress = this.#followers.get(from);
     if (progress === undefined || !ballotsEqual(message.ballot, this.#phaseTwo.ballot)) return;
     progress.hear(this.#context.nowMs);
-    // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, a
-    // probe finds that out.
+    // Resend from the first slot that the follower lacks, but only once, because it reports the same gap for every
+    // later accept. If the resent entries are lost too, `#probe` detects that.
     const needless = Math.min(progress.through, this.#context.log.chosenThrough);
     const lostFrom = Math.max(message.expected, needless + 1) as Slot;
     const resendFrom = this.#resendFrom(lostFrom);
@@ -171,16 +172,17 @@ export class Replication {
   }
 
   /**
-   * Narrows a request for chosen entries to those that `peer` still lacks and that no accept brings. On a slow link a
-   * heartbeat overtakes many accepts, so the peer asks for entries that are on their way. Then the range is empty, and
-   * starts after them. The peer reports a gap if they do not arrive before the answer.
+   * The range of slots to send for a catch-up request, without those that `peer` has or is getting in accepts. On a
+   * slow link a heartbeat overtakes many accepts, so all requested entries may be on their way. The range is then empty
+   * and starts after them, so that the peer reports a gap if they were lost.
    */
   narrow(peer: MemberId, { fromSlot, gap }: CatchUp): { fromSlot: Slot; through: number } {
     const progress = this.#followers.get(peer);
     if (progress === undefined) return { fromSlot, through: Infinity };
     const lacked = Math.max(fromSlot, progress.chosenThrough + 1) as Slot;
     if (lacked < progress.streamFrom) return { fromSlot: lacked, through: progress.streamFrom - 1 };
-    // A member whose accepts were suspended ("parked") may need unsent entries that have since left memory.
+    // Send by catch-up the entries that left memory before an accept carried them. That happens while accepts to a
+    // lagging member are suspended (the state `parked`).
     const { truncatedThrough } = this.#context.log;
     if (progress.next <= lacked && lacked <= truncatedThrough) return { fromSlot: lacked, through: truncatedThrough };
     if (gap) return { fromSlot: lacked, through: progress.next - 1 };
@@ -196,14 +198,14 @@ export class Replication {
     return this.#context.thrifty && this.#leader.ready && !this.#leader.paused && this.#leader.reconfiguration.done;
   }
 
-  /** Whether some members get the newest entry only after `release`. */
+  /** Whether the newest entry goes to only enough followers for a quorum. The others get it after `release`. */
   get holdsBack(): boolean {
     return this.#isThrifty && this.#thrift.releasedThrough < this.#phaseTwo.nextSlot - 1;
   }
 
   /**
-   * Whether new commands should wait, so that more of them share a slot. They would wait for this leader's sync anyway,
-   * unless its disk is so slow that slots are chosen without it.
+   * Whether to hold new commands back while this leader's WAL sync is running, so that more of them share a slot. They
+   * would wait for that sync anyway, unless the disk is so slow that slots are chosen without it.
    */
   get collects(): boolean {
     const { firstUnsynced, ownThrough } = this.#phaseTwo;
@@ -218,7 +220,8 @@ export class Replication {
   /** Starts a new round of heartbeats, and returns its nonce. */
   heartbeat(): number {
     const { outbox, log, nowMs } = this.#context;
-    // Send any delayed entries first, so that no follower hears of a chosen slot without getting its entry.
+    // Release the entries that `Thrift` has held back from some followers, so that none of them hears that a slot is
+    // chosen without getting its entry.
     this.release();
     const nonce = this.#context.nextNonce();
     this.#heartbeatAtMs = nowMs;
@@ -252,7 +255,8 @@ export class Replication {
     if (due) this.#leader.reconfiguration.phaseOne?.askAgain();
     if (due) this.heartbeat();
     else if (this.#owesAnnouncement) this.#announce();
-    // When idle, send the next write to all followers at once. It has no other writes to share a message with.
+    // When idle, let the next write go to all followers at once instead of to a quorum first. Delaying it would save no
+    // messages, because there are no other writes to batch it with.
     if (this.#leader.backlog.unchosenBytes === 0) this.#thrift.release(this.#phaseTwo.nextSlot);
     for (const progress of this.#followers.all()) if (nowMs >= this.#probeAtMs(progress)) this.#probe(progress);
   }
@@ -304,8 +308,8 @@ export class Replication {
   }
 
   /**
-   * Tells the followers which slots are chosen. Where possible it sends an empty accept instead of a heartbeat, because
-   * followers reply to every heartbeat, but not to an empty accept that calls all earlier slots chosen.
+   * Tells the followers which slots are chosen. Where possible it uses an accept without values, because that needs no
+   * reply, unlike a heartbeat.
    */
   #announce(): void {
     if (!this.#savesHeartbeats) return void this.heartbeat();

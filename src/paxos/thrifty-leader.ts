@@ -18,7 +18,10 @@ export class Thrift {
     this.#context = context;
   }
 
-  /** Slots up to this one go to every member. It can be ahead of the last proposed slot. */
+  /**
+   * Entries up to this slot are sent to all followers without delay, and later ones only to a quorum. It can be ahead
+   * of the last proposed slot.
+   */
   get releasedThrough(): Slot {
     return this.#releasedThrough;
   }
@@ -33,8 +36,8 @@ export class Thrift {
   }
 
   /**
-   * The followers that get new entries at once: the voters that have acknowledged the most, and did so first. One more
-   * is needed while the leader's own disk is slower than theirs.
+   * The fastest voters that form a quorum with the leader. They get new entries without delay. While the leader's own
+   * disk is behind, its vote is not counted, and one more voter is returned.
    */
   needed(ownThrough: Slot): Progress[] {
     const { configuration, log } = this.#context;

@@ -16,8 +16,8 @@ export type Value =
   /** Fills a gap that a new leader found in the log. */
   | { readonly kind: "noop" }
   /**
-   * The first new entry of every leader. The leader serves once this entry is chosen (rule 3, adopt per slot). A member
-   * whose directory went back in time can use a ballot again. `boot` tells its two barriers apart.
+   * The first new entry of every leader, which serves once this entry is chosen (rule 3, adopt per slot). `boot` is
+   * random for each process, so two barriers differ even if a member on a restored volume reuses a ballot.
    */
   | { readonly kind: "barrier"; readonly ballot: Ballot; readonly boot?: number | undefined }
   /** A batch of client commands. The core never looks inside. */
@@ -31,8 +31,8 @@ const COMMANDS = 2;
 const CONFIGURATION = 3;
 
 /**
- * Small values share buffers of this size, both here and in the log. A dedicated buffer would cost more memory than a
- * small value needs.
+ * Small values are encoded into shared buffers of this size, which the log then refers to. A buffer for each value
+ * would cost more memory than the value itself.
  */
 const SHARED_BYTES = 8_192;
 const LARGEST_SHARING = 512;

@@ -38,8 +38,9 @@ export interface PeerCalls extends JoinCalls {
 }
 
 /**
- * If the `listenMs` timer fires this late, the process was paused and may have missed a former peer's dial, so it
- * listens again. This is half of the time that such a peer has for its handshake.
+ * Before it bootstraps, a member waits `listenMs` for an existing cluster to dial it. If that timer fires this late,
+ * the process was paused and may have missed a dial, so it waits again. This is half of the time that the dialer has
+ * for its handshake.
  */
 const LATE_MS = 100;
 const MAX_LISTENS = 4;
@@ -69,8 +70,8 @@ export interface JoinerParts extends Pace {
   /** Milliseconds since 1970. */
   wallMs(): number;
   /**
-   * Whether an earlier run of this member stopped on a cluster id mismatch, so recently that this run must check for
-   * the other cluster again.
+   * Whether a recent run of this member stopped because it had begun a second cluster beside an existing one. This run
+   * must then look for the existing cluster again.
    */
   wasStopped?(): boolean;
   /** Fences this member until it restarts. */
@@ -136,8 +137,8 @@ export class Joiner {
   }
 
   /**
-   * Repeats `#round` until the member votes or gives up. Never rejects. Rounds must not overlap, because reporting
-   * `seenEmpty` tells the peers that this member no longer acts on any older status of theirs.
+   * Repeats `#round` until the member is a voter or gives up. Never rejects. Rounds run one at a time: once this member
+   * reports that it saw all peers empty (`seenEmpty`), they rely on it not to act on an older status of theirs.
    */
   async run(): Promise<void> {
     await this.listen();
@@ -179,8 +180,8 @@ export class Joiner {
     if (record === null && this.#callers.size < MAX_MEMBERS) this.#callers.set(call.from, call);
     const wasStopped = this.#parts.wasStopped?.() ?? false;
     if (record === null || (configuration === null && !wasStopped)) return;
-    // Until the WAL is replayed, use the bootstrap record's configuration. It is still current, because a cluster id
-    // mismatch only ever stops the sole member of a cluster.
+    // Stop serving if the dial shows that this member has begun a second cluster. Before the WAL is replayed, judge by
+    // the bootstrap record's configuration. That is still current, because only a sole member is ever stopped this way.
     const reason = reasonToStop(call, record, configuration ?? record.configuration, this.#parts.wallMs(), wasStopped);
     if (reason !== null) this.#parts.stopServing(reason);
   }
@@ -275,8 +276,8 @@ export class Joiner {
       const clusters = holders.map(({ name, report }) => `${name} to ${report.cluster}`);
       return `The listed members belong to different clusters: ${clusters.join(", ")}.`;
     }
-    // Read this before asking the leader. The bootstrap record can arrive at any time, and a member list from before
-    // its arrival may lack this member.
+    // Check for the bootstrap record before fetching the member list. In the other order, this member could be added in
+    // between, and would take its absence from the older list for a removal.
     const bootstrapped = this.#parts.record() !== null;
     const led = await this.#askLeader(holders);
     const nowMs = this.#parts.nowMs();

@@ -14,7 +14,7 @@ export interface StartParts
     Omit<JoinerParts, "self" | "peers" | "wantsVote" | "stopServing">,
     Pick<RestoreCoordinatorParts, "membership" | "save" | "forget"> {
   readonly identity: Pick<Identity, "id" | "name">;
-  /** Null for a member without a list of peers. */
+  /** The members listed in `--peers`; null if there is no such list. */
   readonly peers: readonly Peer[] | null;
   /**
    * The addresses that a restored member checks for a second restored cluster. Default: the other addresses in `peers`.

@@ -51,8 +51,8 @@ export function defaultListen({ address }: Peer): string {
 }
 
 /**
- * Says how a member's list differs from the cluster in its directory, or returns null. A member with data ignores its
- * list. It cannot refuse to run, because the two also differ during a recovery or a change of members.
+ * Describes how `--peers` differs from the configuration in the data directory; null if they match. A member with data
+ * ignores `--peers`, and starts anyway, because the two also differ during a recovery or a membership change.
  */
 export function describeMismatch(self: MemberId, peers: readonly Peer[], configuration: Configuration): string | null {
   if (!isMember(configuration, self))

@@ -94,8 +94,9 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
 }
 
 /**
- * Whether every member's own survey has found exactly these members, all without a cluster. One survey is not enough: a
- * member that answers "empty" may be saving the record of an initial member that has lost its disk since.
+ * Whether each listed member reports that it, too, has seen exactly these members, all without a cluster. This member's
+ * own view is not enough: a peer that looks empty may be saving the bootstrap record of an earlier attempt, whose
+ * author has since lost its disk.
  */
 export function allAgree(answers: readonly Answer[]): boolean {
   const ids = answers.map(({ report }) => report.id).join();

@@ -49,8 +49,8 @@ export class RestoreCoordinator {
   /** The members to add. */
   readonly #others: readonly Peer[];
   /**
-   * The addresses that the start command lists, but the restore did not. Their members may be gone for good, or may
-   * have restored a cluster of their own.
+   * The addresses in this member's peer list that are not members of the restored cluster. Those peers may be gone for
+   * good, or may have restored a cluster of their own.
    */
   readonly #unrestoredPeers: readonly string[];
   /**
@@ -81,8 +81,8 @@ export class RestoreCoordinator {
   }
 
   /**
-   * Checks the peers once before `run`, and clears `holds` if none objects. The caller then starts the member. Errors
-   * are ignored here, because `run` reports them.
+   * Asks the peers once whether another cluster runs there. If none does, `holds` becomes false and the caller starts
+   * the member. Errors are ignored here, because `run` reports them.
    */
   async askOnce(): Promise<void> {
     if (this.holds) await this.#release(async () => {}).catch(() => {});
@@ -147,8 +147,8 @@ export class RestoreCoordinator {
   }
 
   /**
-   * Keeps checking `#unrestoredPeers`, because one that was unreachable may have restored a cluster too. As in
-   * `reasonToStop`, this member stops only while its cluster is new and has no other member.
+   * Stops this member if a listed peer that is not part of this restore turns out to have restored a cluster too. It
+   * may have been unreachable at startup. The check ends once this cluster is no longer new, or has a second member.
    */
   async #watchUnrestoredPeers(): Promise<null> {
     const isYoung = isInMismatchWindow(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));

@@ -1,6 +1,9 @@
 import { assert } from "../../base/codec/assert.ts";
 
-/** The pause between rounds doubles while nothing changes. It only limits the load: no timeout depends on it. */
+/**
+ * The first pause between attempts to bootstrap, join or restore. It doubles while the reason for waiting stays the
+ * same. It only limits the load: no timeout depends on it.
+ */
 const MIN_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 1_000;
 
@@ -10,7 +13,10 @@ export interface Pace {
   onWait(reason: string): void;
 }
 
-/** Repeats a round, one at a time. A round returns why the member waits, or null after a step. */
+/**
+ * The retry loop for bootstrapping, joining or restoring a cluster. Each attempt (a round) returns why the member must
+ * wait, or null if it made progress.
+ */
 export class Rounds {
   #waiting: string | null = null;
   #running = false;

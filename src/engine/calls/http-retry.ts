@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 
-/** The pause after an attempt has ended, so slow attempts never overlap. */
+/** The backoff between retries. It counts from the end of an attempt, so slow attempts never overlap. */
 const BACK_OFF = { firstMs: 50, mostMs: 1_000 };
 
 export interface RetryOptions {
@@ -52,7 +52,10 @@ function mayHaveTakenEffect({ kind }: SynodError): boolean {
   return kind.retryable && kind.outcomeUnknown;
 }
 
-/** `SYNOD_ERR_LEARNER_LAGS` is excluded: the caller that added the learner polls its progress instead. */
+/**
+ * Whether to retry after this error. `SYNOD_ERR_LEARNER_LAGS` is not retried, because the caller that added the learner
+ * polls its progress instead.
+ */
 function isTransient(error: unknown): error is SynodError {
   if (!(error instanceof SynodError) || error.code === "SYNOD_ERR_LEARNER_LAGS") return false;
   return error.kind.retryable || error.kind.outcomeUnknown;

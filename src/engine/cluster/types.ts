@@ -83,8 +83,8 @@ export interface ArchiveStatus {
   /** The archiver's last error, with its code. Null once it works again. */
   readonly error: string | null;
   /**
-   * The command that makes restores use this cluster's timeline. Null unless the archive has a competing timeline,
-   * which keeps a restore from giving this cluster's state.
+   * Set if the archive also holds a competing timeline (another cluster's backups), so that a restore would not give
+   * this cluster's state. It is the command to run to select this cluster's timeline.
    */
   readonly choose: string | null;
   /** A problem in the archive that leaves the newest state restorable, such as a corrupt older backup. */
@@ -201,7 +201,7 @@ export interface Status {
   readonly diskFull: boolean;
   /** The progress of the backup archive. Only a member that serves the key-value store reports it. */
   readonly archive?: ArchiveStatus;
-  /** All archives that have reported. The worst comes first, and `archive` repeats it. */
+  /** The status of each backup archive whose archiver has reported, worst first. `archive` is the first of them. */
   readonly archives?: readonly ArchiveStatus[];
   /**
    * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
@@ -229,7 +229,7 @@ export interface Status {
   readonly newestStateVersion: number;
 }
 
-/** The requests of one client to one member. The numbers grow, but a member may reset them at any time. */
+/** Counters of one client's requests to one member. The member may reset them at any time. */
 export interface ClientLoad {
   /** A principal such as `token:billing`, or `address:…` for a client without one. */
   readonly client: string;
@@ -252,7 +252,7 @@ export interface OwnPermissions {
 export interface ClientWatches {
   readonly client: string;
   readonly count: number;
-  /** The `KeyRange`s of its oldest watches, in base64. */
+  /** The key ranges of the client's oldest watches, in base64. */
   readonly ranges: readonly { readonly start: string; readonly end: string }[];
 }
 

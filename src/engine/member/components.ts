@@ -32,7 +32,9 @@ export class Components {
   readonly snapshots: MemberSnapshots;
   readonly space: SpaceGuard;
   readonly forks: ForkGuard;
-  /** Null unless the state machine has `runsUserCode`. */
+  /**
+   * Compares state hashes with the peers. Null unless the state machine runs an application's code (`runsUserCode`).
+   */
   readonly states: StateHashCheck | null;
   readonly admission: WriteAdmission;
   readonly writes: WriteRouter;

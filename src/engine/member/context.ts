@@ -84,7 +84,7 @@ export class Context {
     this.schedule();
   }
 
-  /** Passes a timer's input to the core, and runs a turn at once. */
+  /** Like `step`, but carries out the Paxos core's effects at once instead of scheduling that. Timers use it. */
   stepNow(input: Input): void {
     if (this.status.has("stopping")) return;
     this.core.step(input);
@@ -101,7 +101,7 @@ export class Context {
     });
   }
 
-  /** Whether a turn is about to run. */
+  /** Whether `Member.#turn`, which carries out the Paxos core's effects, is scheduled to run. */
   get scheduled(): boolean {
     return this.#scheduled;
   }
@@ -139,7 +139,7 @@ export class Context {
     return candidate !== null && this.peers.has(candidate) ? candidate : null;
   }
 
-  /** How long this member waits for something at the measured speed, in milliseconds. */
+  /** The timeout named `wait` (see `WAITS`), scaled to the measured disk and network latency, in milliseconds. */
   waitMs(wait: Wait): number {
     return waitMs(wait, this.core.timeouts);
   }

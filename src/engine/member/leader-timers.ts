@@ -24,7 +24,9 @@ export class LeaderTimers {
     this.#context = context;
   }
 
-  /** Starts the timers that are needed now. Call it after each turn. */
+  /**
+   * Starts the timers that send delayed entries and announce chosen ones, if needed. Call it after each `Member.#turn`.
+   */
   update(): void {
     this.#releaseSoon();
     this.#announceSoon();
@@ -40,9 +42,9 @@ export class LeaderTimers {
   }
 
   /**
-   * Notifies the followers of chosen changes. They apply a change, and tell their listeners, only when they hear that
-   * it is chosen. Usually the next accept tells them. If there is none within `ANNOUNCE_MS`, a tick does. While there
-   * are deadlines, somebody probably waits for a change, so an idle leader does not wait for the next accept.
+   * Makes sure that the followers soon hear that a write is chosen, because only then do they apply it and notify their
+   * watchers. Usually the next accept tells them; after `ANNOUNCE_MS` without one, an extra tick does. An idle leader
+   * skips that delay while leases or other deadlines exist, because a client is then probably waiting for a change.
    */
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#context.core;

@@ -65,7 +65,7 @@ export interface StateListener<R extends Result = Result> {
   turnEnded?(): void;
   /** The state cannot be read any longer, for a while or for good. */
   readsEnded?(error: SynodError): void;
-  /** Runs every 50 ms. An idle member may skip it for a second, unless `isBusy`. */
+  /** A hook for periodic work, called every 50 ms. An idle member may call it only once a second, unless `isBusy`. */
   sweep?(): void;
   isBusy?(): boolean;
   everySecond?(): void;
@@ -74,7 +74,7 @@ export interface StateListener<R extends Result = Result> {
 export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly storage: Storage;
   readonly bootstrap: BootstrapRecord;
-  /** The result of `replay`. Its state is an `S`. */
+  /** The applier that `replay` has returned, which holds the state rebuilt from the snapshot and the WAL. */
   readonly applier: Applier;
   readonly links: PeerLinks;
   readonly clock: MemberClock;

@@ -98,7 +98,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components.snapshots.keepLogAbove(slots);
   }
 
-  /** Lets the state free memory that became obsolete without a command. */
+  /** Schedules `ReplicatedState.reclaim`. Call it when memory can be freed although no command was applied. */
   reclaim(): void {
     this.#context.schedule();
   }
@@ -183,7 +183,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
       writes.forgetRefusals();
     }
     this.#publish(effects.events);
-    // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
+    // Schedule `#turn` again, so that writes whose proposal has failed can be routed to the next leader.
     if (effects.failedProposals.length > 0 || effects.events.length > 0) this.#context.schedule();
   }
 
@@ -194,8 +194,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (proposalId !== null && this.status.isDiverged) writes.failed(proposalId, "unknown");
     else if (proposalId !== null) {
       this.#context.parts.observer.applied?.(results);
-      // Schedule another turn if writes wait for these ones to end. Check before answering, because the answers free
-      // room, after which `isPacing` is false although the writes are still queued.
+      // If `WritePacer` holds writes back until this entry is applied, schedule `#turn` to send them. Check before
+      // `writes.applied`, after which `isPacing` can be false although those writes are still queued.
       if (admission.isPacing) this.#context.schedule();
       writes.applied(proposalId, results);
     }
@@ -279,8 +279,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#context.core.step({ type: "durable", record });
     this.#components.health.diskResponded();
     for (const message of this.#held.release(record)) this.#context.peers.transmit(message);
-    // Send the released messages at once, because a whole batch of writes waits for this acknowledgement. There is only
-    // one per sync, so waiting would batch nothing.
+    // Flush the messages that waited for this sync at once, because a whole batch of writes depends on the vote among
+    // them. There is only one vote per sync, so a delay would batch nothing.
     this.#context.parts.links.flush();
     this.#context.schedule();
   }
@@ -320,7 +320,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
       this.#context.applier.giveUp();
       this.#status.beginLoading();
       try {
-        // Wait for a later turn, when nothing on the stack keeps the old state from being collected.
+        // Yield to the event loop before loading, so that the stack no longer keeps the old state from being garbage
+        // collected.
         await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
         const state = await restoreState(this.#context.parts.storage, this.#context.machine);
         if (this.status.has("stopping")) return;
@@ -385,7 +386,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.logClock.knownMs(this.state);
   }
 
-  /** Whether this member is in contact with a leader, and has applied that leader's barrier. */
+  /**
+   * Whether the applied state includes the latest election: this member is in contact with a leader, and has applied
+   * that leader's barrier (its first entry).
+   */
   get knowsLatestElection(): boolean {
     const { inContact, ballot } = this.core.status();
     return inContact && ballotsEqual(ballot, this.#context.applier.leaderBallot);

@@ -18,8 +18,8 @@ const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 6;
 
 /**
- * The state's share also pays for memory that nothing counts: the JavaScript heap swells under load, and a burst of
- * small buffers leaves holes in the heap of glibc's allocator. Decision 46 has the measurements.
+ * The share of memory that is deducted from the state's quota for untracked overhead: the JavaScript heap swells under
+ * load, and bursts of small buffers fragment glibc's heap. Decision 46 has the measurements.
  */
 const RESERVE_SHARE = 3 / 10;
 /**

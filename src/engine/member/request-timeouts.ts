@@ -18,37 +18,47 @@ interface WaitRule {
  * each.
  */
 export const WAITS = {
-  /** A read or a write. It may have to outlast an election, the new leader's barrier, and its own commit. */
+  /**
+   * The timeout of a client's read or write. It allows for an election, the new leader's first entry, and the request's
+   * own commit.
+   */
   request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
   /**
-   * How far log time may run ahead of what a quorum has confirmed. A confirmation can take one commit, and the next one
-   * starts a bit later.
+   * How far the leader's log time (the clock for leases) may run ahead of what a quorum has confirmed. A confirmation
+   * can take one commit, and the next one starts a bit later.
    */
   logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },
   /** A member without a leader keeps its streams open for this long, and for at least two election timeouts. */
   election: { leastMs: 0, commits: 4, pace: "commitMs" },
-  /** A membership change: its entry, the promises of the new voters, a no-op, and a `chosen` record on each disk. */
+  /**
+   * The timeout of a membership change. It allows for committing the change, phase 1 with the new voters, a no-op, and
+   * a `chosen` record on each disk.
+   */
   change: { leastMs: 10_000, commits: 12, pace: "slowestVoteMs" },
   /**
    * How long a member waits before it resends a membership request to the same leader, which drops its answer if the
    * link's queue is full.
    */
   askAgain: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
-  /** A leadership transfer that a client asked for. The request may first have to reach the leader. */
+  /** The timeout of a leadership transfer that a client asked for. The request may first have to reach the leader. */
   transfer: { leastMs: 2_000, commits: 8, pace: "slowestVoteMs" },
-  /**
-   * A leadership transfer that the leader begins itself. The Paxos core's own timeout is shorter, and ends it first.
-   */
+  /** How long a leader waits for a transfer that it began itself. The Paxos core's own timeout is shorter. */
   handOver: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
-  /** A stopping member's open requests: the barrier of the next leader, and their own commit. */
+  /**
+   * How long a stopping member waits for its open requests. It allows for the next leader's first entry, and then the
+   * requests' own commit.
+   */
   drain: { leastMs: 500, commits: 3, pace: "commitMs" },
-  /** The whole stop: `handOver`, `drain`, and the last syncs. The ceiling is below the 30 s that Kubernetes allows. */
+  /**
+   * The timeout of a whole shutdown: `handOver`, `drain`, and the last syncs. It stays below Kubernetes' default grace
+   * period of 30 s.
+   */
   stop: { leastMs: 5_000, commits: 11, pace: "slowestVoteMs" },
 } as const satisfies Record<string, WaitRule>;
 
 export type Wait = keyof typeof WAITS;
 
-/** The length of a wait at the measured speed, in milliseconds. */
+/** The timeout named `wait`, scaled to the measured disk and network latency, in milliseconds. */
 export function waitMs(wait: Wait, measured: Pick<Timeouts, WaitRule["pace"]>): number {
   const { leastMs, commits, pace } = WAITS[wait];
   return Math.max(leastMs, Math.ceil(commits * Math.min(measured[pace], SLOWEST_COMMIT_MS)));

@@ -48,7 +48,7 @@ export type StatusView = Pick<
 /** The conditions that hold for one member. They change only by the transitions of this class. */
 export class MemberStatus {
   readonly #holding = new Set<Condition>();
-  /** The rows of the conditions that hold, in the order of the table. */
+  /** The entries of `CONDITIONS` that currently apply to this member, in that table's order. */
   #rows: readonly Consequences[] = [];
   #fence: Fence | null = null;
   #changed: (entered: Condition | null, restartMayHelp: boolean) => void = () => {};
@@ -89,7 +89,7 @@ export class MemberStatus {
     return this.has("diverged") || this.has("maybeDiverged");
   }
 
-  // Transitions. The first three last until the process ends.
+  // Status transitions. `stop`, `enterFence` and `leaveCluster` cannot be undone before the process ends.
 
   stop(): void {
     this.#change(null, "stopping");
@@ -98,7 +98,8 @@ export class MemberStatus {
   /** The member's data can no longer be trusted; see `FenceKind`. Later calls do not change the reason. */
   enterFence(cause: Fence, restartMayHelp = false): void {
     if (this.has("fenced") || this.has("stopping")) return;
-    // A forked member stays `forked` whatever else fails, so that its side of the fork is not deleted.
+    // If the log has forked, record the fence as `forked` whatever its cause. That kind keeps the data directory, with
+    // this side of the fork, from being deleted automatically.
     this.#fence = this.has("forked") && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
     this.#change(null, "fenced", restartMayHelp);
   }

@@ -30,7 +30,7 @@ export class Sweeper {
     this.#listeners = listeners;
   }
 
-  /** The next time at which `tick`, or the turn after it, has work to do. */
+  /** The next time at which a component has periodic work, or requests to route. `Ticker` may skip ticks until then. */
   get dueMs(): number {
     const { admission, writes, reads, membership, snapshots, repair, time } = this.#components;
     if (writes.routable || reads.routable) return -Infinity;

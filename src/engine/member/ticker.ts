@@ -50,7 +50,7 @@ export class Ticker {
     this.#sweeper.passTick(atMs);
   }
 
-  /** Call this after each turn. The next tick may now be needed earlier or later. */
+  /** Moves the timer to the next time at which a tick has work to do. Call this after each `Member.#turn`. */
   plan(): void {
     if (this.#cancel === null) return;
     const { tickMs, electionTimeoutMs } = this.#context.timings;
@@ -59,8 +59,8 @@ export class Ticker {
     if (this.#dueMs - nowMs <= tickMs) return;
     const restMs = Math.min(electionTimeoutMs * REST_SHARE, MAX_STEP_MS);
     const dueMs = Math.max(this.#lastMs + tickMs, Math.min(this.#quietUntilMs + EARLY_MS, this.#lastMs + restMs));
-    // After a pause of the process, `dueMs` is in the past. Leave it there, or `catchUp` would count the pause as awake
-    // time.
+    // Reset the timer if the due time has moved. After a pause of the process, `dueMs` is in the past. Do not raise it
+    // to now, or `catchUp` would count the pause as time in which the member ran.
     if (Math.abs(dueMs - this.#dueMs) >= EARLY_MS) this.#setTimer(dueMs, Math.max(1, Math.ceil(dueMs - nowMs)));
   }
 

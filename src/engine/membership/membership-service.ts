@@ -50,7 +50,7 @@ export class MembershipService implements Membership {
   async members(): Promise<Members> {
     const member = this.#deps.member();
     const view = await this.#ask({ type: "members" }).catch((error: unknown) => {
-      // A removed member does not learn of later changes, so its list would stay outdated.
+      // Fall back on this member's own list, unless it was removed: a removed member does not learn of later changes.
       if (member.status.has("removed")) throw new SynodError("SYNOD_ERR_LEFT");
       if (error instanceof SynodError && error.kind.retryable) return member.membersView();
       throw error;
@@ -97,7 +97,8 @@ export class MembershipService implements Membership {
   async promote(id: string, { replaces, ...plan }: ChangePlan & { readonly replaces?: string }): Promise<Members> {
     const memberId = await this.#resolve(id, "learner");
     const replaced = replaces === undefined ? null : await this.#resolve(replaces, "voter");
-    // If both names resolve to one id, the learner has already taken the voter's name and place: this is a retry.
+    // Drop `replaces` if it resolves to the promoted member itself. That happens on a retry, when the learner has
+    // already replaced a voter of the same name.
     const change = { type: "promote", memberId, replaces: replaced === memberId ? null : replaced } as const;
     return this.#describe(await this.#change(change, plan));
   }

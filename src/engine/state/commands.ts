@@ -36,7 +36,7 @@ export const ENGINE_COMMANDS = {
 
 const ROWS = Object.values(ENGINE_COMMANDS);
 const BALLOT_BYTES = 23;
-/** The start of 9999, so that every timestamp is a date with a year of four digits. */
+/** The latest valid timestamp: the start of the year 9999, so that every date has a year of four digits. */
 const MAX_TIMESTAMP_MS = 253_370_764_800_000;
 
 export function isEngineCode(code = 0): code is (typeof ROWS)[number]["code"] {

@@ -6,7 +6,10 @@ const NUMBERS_OF_A_LOST_CLUSTER = 10 ** 12;
  * this rate, the numbers stay below 10^14 until September 2056. Lua's cjson rounds a number with more digits.
  */
 const NUMBERS_PER_MS = 100;
-/** The start of 2025. Never raise it: a new restore could then start with lower numbers than an earlier restore. */
+/**
+ * The start of 2025, from which `continueAfter` counts time to choose a restored cluster's first revision. Never raise
+ * it: a new restore could then start with lower revisions than an earlier one.
+ */
 const EPOCH_MS = 1_735_689_600_000;
 
 /**
@@ -20,7 +23,8 @@ const EPOCH_MS = 1_735_689_600_000;
 export function continueAfter(last: number, nowMs: number): number {
   const byClock = (nowMs - EPOCH_MS) * NUMBERS_PER_MS;
   if (byClock > Math.max(last, 2 * NUMBERS_OF_A_LOST_CLUSTER)) return byClock;
-  // The clock gives too low a number: it is behind, an earlier one was ahead, or the revisions were imported. Fencing
-  // tokens must grow, even beyond 14 digits. The modulo term still gives two restores different starting numbers.
+  // The clock's number is too low: this clock is behind, an earlier restore's was ahead, or the revisions were
+  // imported. Jump far above `last` instead, even beyond 14 digits, because revisions serve as fencing tokens and must
+  // grow. The modulo term gives two restores of the same state different starting numbers.
   return last + NUMBERS_OF_A_LOST_CLUSTER + ((nowMs * NUMBERS_PER_MS) % NUMBERS_OF_A_LOST_CLUSTER);
 }

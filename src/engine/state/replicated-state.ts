@@ -27,9 +27,9 @@ export interface StateMemory {
   readonly buffers: number;
   /** The part of `buffers` that the machine gives up by itself when memory is short. */
   readonly expendable: number;
-  /** The part of `expendable` that stays until later writes need its room. */
+  /** The part of `expendable` that is freed only when later writes need the space. It must not block those writes. */
   readonly leftOver: number;
-  /** The memory that deleting everything would add for a while. */
+  /** The extra memory that the state would need temporarily if all its data were deleted. */
   readonly deletions: number;
 }
 
@@ -115,7 +115,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.checksum;
   }
 
-  /** An override must add `super.memory.heap`, which counts the sessions. */
+  /** The state's approximate memory use. An override must add `super.memory.heap`, which counts the sessions. */
   get memory(): StateMemory {
     return { heap: this.#sessions.bytes, buffers: 0, expendable: 0, leftOver: 0, deletions: 0 };
   }
@@ -149,8 +149,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
   // Methods that a subclass calls while it applies a command.
 
   /**
-   * Says where the body of the command begins, and returns the body's digest. Two commands with the same token are the
-   * same request if their codes and bodies are equal.
+   * Hashes the command's code and its bytes from `bodyStart` on. The digest tells a retry from a different request that
+   * reuses the same session token.
    */
   protected digest(command: Uint8Array, bodyStart: number, code = command[0] ?? 0): Digest {
     this.#digested = true;
@@ -179,8 +179,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
   }
 
   /**
-   * Applies one of the engine's commands, such as `openSession`. A state machine calls this only if the command came
-   * behind a prefix that names its sender.
+   * Applies one of the engine's commands, such as `openSession`, on behalf of `sender`. A subclass calls this for an
+   * engine command that is wrapped in one of its own, for example behind a prefix that names the sender.
    */
   protected executeEngineCommand(bytes: Uint8Array, sender: Sender): Execution<R> {
     const command = decodeEngineCommand(bytes);
@@ -303,7 +303,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return { slot, version, logTimeMs, timeBallot: this.#timeBallot, loggedAtMs, checksum };
   }
 
-  /** Makes a new state continue from the position of another. */
+  /** Sets the slot, version, times and checksum of a new state, for example from a snapshot's header. */
   resumeAt(position: StatePosition): this {
     this.#slot = position.slot;
     this.#version = position.version;

@@ -15,7 +15,7 @@ export class StateRestorer<S extends ReplicatedState> {
   readonly #HeaderReader: typeof ByteReader;
   readonly #records = new SnapshotRecords((record, isHeader) => this.#read(record, isHeader));
 
-  /** A snapshot from outside the cluster may need a `HeaderReader` that checks more. */
+  /** `HeaderReader` decodes the snapshot's header. Pass a stricter one for a snapshot from outside the cluster. */
   constructor(machine: StateMachine<S>, HeaderReader = ByteReader) {
     this.#state = machine.create();
     this.#list = this.#state.tables;

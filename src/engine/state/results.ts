@@ -63,7 +63,7 @@ export function mixAnyResult(own: ResultRules, checksum: number, result: Result)
   return result.type === "forkAlarmSet" ? mix(sum, result.changed ? 1 : 0) : sum;
 }
 
-/** Reads the limit of a refusal, which was written as text. Empty text means none. */
+/** Reads the name of the limit that caused a refusal. An empty string means that no limit did. */
 export function readLimit(reader: ByteReader): Pick<Refusal, "limit"> {
   const limit = reader.text();
   return isRefusingLimit(limit) ? { limit } : {};

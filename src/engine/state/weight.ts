@@ -3,8 +3,8 @@ import { LIMITS } from "../../base/limits.ts";
 /** The weight of the most expensive command. The unit is the time to scan one entry of an ordered table. */
 export const FULL_WEIGHT = LIMITS.scannedKeys.value;
 /**
- * The least weight of a command whose cost can grow to the full weight before it is applied. Only a few of them may be
- * in flight at once.
+ * The least weight (estimated cost) of a command that is cheap now, but may cost up to `FULL_WEIGHT` by the time it is
+ * applied. It keeps the number of such commands in flight small.
  */
 export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
 

@@ -158,7 +158,8 @@ export class DirectoryStorage implements Storage {
     return this.#serially(async () => {
       const { fileSystem, directory, wal, snapshots } = this.#parts;
       await this.progress.rewrite();
-      // Write the identity file last. Alone in an emptied directory, it would look like a member that has never voted.
+      // Write the bootstrap record before the identity file. If the directory was emptied and a crash left only the
+      // identity, the member would restart under its old id as if it had never voted.
       if (this.bootstrap !== null) await saveBootstrap(fileSystem, directory, null, this.bootstrap);
       await writeIdentity(fileSystem, directory, { ...this.#parts.owner, stateVersion: this.stateVersion });
       for (const name of [WAL_DIRECTORY, SNAPSHOT_DIRECTORY]) await fileSystem.makeDirectory(join(directory, name));

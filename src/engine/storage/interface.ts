@@ -97,8 +97,8 @@ export interface Storage extends MemberDirectory {
   scrub(): AsyncIterator<number>;
 
   /**
-   * Replaces the small documents and the blank segments, and lets the next snapshot replace one of the same slot.
-   * `rewriteWal` and `writeSnapshot` complete the repair, in any order.
+   * Starts to repair a corrupt directory: rewrites the JSON files and the preallocated WAL segments, and lets the next
+   * snapshot replace one of the same slot. `rewriteWal` and `writeSnapshot` complete the repair, in any order.
    */
   beginRepair(): Promise<void>;
 
@@ -109,15 +109,21 @@ export interface Storage extends MemberDirectory {
   rewriteWal(slot: Slot, records: readonly WalRecord[]): Promise<void>;
 }
 
-/** Lower bounds that are kept outside the WAL: how far this WAL was synced, and how far the peers have come. */
+/**
+ * The progress file. It holds lower bounds of how far this member's WAL and those of its peers were synced, so that a
+ * lost WAL tail or a rolled-back disk can be detected.
+ */
 export interface Progress {
-  /** What is known of the peers' boots, as opaque JSON. Starts as the last saved value, or null if that is lost. */
+  /**
+   * How far each peer's WAL is known to reach (see `Boot`), as opaque JSON. Starts as the last saved value, or null if
+   * that is lost.
+   */
   peers: unknown;
   /** The newest state hash that a majority has confirmed, as opaque JSON. */
   confirmed?: unknown;
   /**
-   * Saves the bounds if any has changed. Never rejects: after an error, the earlier bounds stay. Closing the storage
-   * saves them too.
+   * Writes the progress file if its contents have changed. Never rejects: after an error, the previous file stays.
+   * Closing the storage saves it too.
    */
   save(): Promise<void>;
 }

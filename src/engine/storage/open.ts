@@ -97,8 +97,8 @@ async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>):
     await requireKnownFormat(fileSystem, directory, open.machine);
     await finishSwap(fileSystem, directory);
   } catch (error) {
-    // If the directory is already fenced, report that instead of the new corruption, because a `forked` fence protects
-    // the directory from deletion.
+    // Rethrow, unless the error is corruption and the directory already has a fence file. That earlier fence is
+    // reported below instead, because a `forked` one protects the directory from deletion.
     if (fenceOf(error) === null || (await readFence(fileSystem, directory)) === null) throw error;
   }
   const earlier = await readFence(fileSystem, directory);

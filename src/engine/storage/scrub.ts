@@ -12,14 +12,14 @@ import type { SegmentEntry, SegmentList } from "./wal/segment-list.ts";
 import { CHUNK_BYTES, readChunks, readSnapshotHeader } from "./snapshots/snapshot-format.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 
-/** Checking this much takes a few milliseconds at most (rule 26, bounded work). */
+/** The bytes that a scrub reads and verifies in one step, which takes a few milliseconds (rule 26, bounded work). */
 const STEP_BYTES = bound("scrubStepBytes", 512 * 1024, 4096);
 
 export interface ScrubbedDirectory {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly memberId: MemberId;
-  /** The names of the small documents that the directory must have. */
+  /** The names of the checksummed JSON files that the directory must have, such as `identity.json`. */
   readonly documents: readonly string[];
   readonly wal: WalWriter;
   readonly segments: SegmentList;

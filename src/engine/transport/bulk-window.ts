@@ -5,7 +5,10 @@ import type { Timers } from "../../base/time/clock.ts";
  * bulk data: 26 ms at 20 Mbit/s.
  */
 const BYTES_PER_PING = 64 * 1024;
-/** The smallest window. It spans two pings, so a full window always has a pong on its way that will reopen it. */
+/**
+ * The smallest window (the limit on unconfirmed bytes). It spans two pings, so a full window always has a pong on its
+ * way that will reopen it.
+ */
 const MIN_BYTES = 2 * BYTES_PER_PING;
 const MAX_BYTES = 32 * 1024 * 1024;
 /**
@@ -97,8 +100,8 @@ export class BulkWindow {
   #measure({ inFlightBytes, windowBytes, atMs }: Ping): void {
     const nowMs = this.#clock.nowMs();
     const roundTripMs = Math.max(nowMs - atMs, 1);
-    // Replace an old measurement of the idle round trip when the link is nearly idle. If the round trip has grown, the
-    // window shrinks until that is the case.
+    // The idle round trip is the lowest one seen. An old value may also be raised, but only while little is in flight.
+    // If the network has become slower, the window shrinks until that is the case.
     const renews =
       inFlightBytes <= MIN_BYTES + BYTES_PER_PING && nowMs - this.#idleMeasuredAtMs > IDLE_ROUND_TRIP_LIFE_MS;
     if (renews || roundTripMs < this.#idleRoundTripMs) {
@@ -107,8 +110,8 @@ export class BulkWindow {
     }
     const horizonMs = Math.min(2 * this.#idleRoundTripMs + SLACK_MS, MAX_HORIZON_MS);
     const growth = Math.min(MAX_GROWTH, horizonMs / roundTripMs);
-    // When shrinking, count at most the window's size as in flight. The last frame may exceed the window, and would
-    // otherwise keep it from shrinking.
+    // The new window is the bytes in flight times `growth`. When shrinking, cap those bytes at the old window, because
+    // the last frame may exceed it and would cancel the reduction.
     const bytes = Math.floor(growth * (growth < 1 ? Math.min(inFlightBytes, windowBytes) : inFlightBytes));
     // Do not shrink a recently measured window if the pong came quickly: the estimate is low only because little was
     // sent.

@@ -19,7 +19,9 @@ export interface ConnectionEvents {
   proven(connection: Connection): void;
   /** The peer failed to prove that it holds a key. The handler must close the connection. */
   unproven(connection: Connection, fault: string): void;
-  /** The first frame after the proofs. The handler must open or close the connection. */
+  /**
+   * The peer's hello has arrived: its first frame after authentication. The handler must open or close the connection.
+   */
   hello(connection: Connection, frame: Uint8Array): void;
   message(connection: Connection, message: Uint8Array): void;
   /** The peer responded to the `challenge` call that sent `question`. */
@@ -33,7 +35,7 @@ export interface ConnectionOptions {
   /** The socket of `ws`. Received bytes show that the peer is alive. */
   readonly socket: Socket;
   readonly dialledByUs: boolean;
-  /** Null if the members have no keys. */
+  /** The handshake in which both sides prove that they hold a cluster key; null if the cluster has no keys. */
   readonly proof: LinkProof | null;
   readonly limits: TransportLimits;
   readonly clock: Timers;
@@ -137,8 +139,8 @@ export class Connection {
   }
 
   /**
-   * Sends all urgent messages. Sends bulk ones while the socket's buffer is below the low-water mark and the window has
-   * room. The `last` flush ignores the window.
+   * Sends all urgent messages, and bulk ones while the socket's buffer and `BulkWindow` have room. `last` marks the
+   * flush before closing, which ignores `BulkWindow`.
    */
   flush(last = false): void {
     if (this.#phase !== "up") return;
@@ -184,8 +186,8 @@ export class Connection {
     if (this.#phase !== "up" || this.#probedAtBytes === this.#socket.bytesRead) return;
     this.#probedAtBytes = this.#socket.bytesRead;
     this.#ws.ping();
-    // Wait in two halves. After a stall of this process, a single timer would fire before the waiting pong is read.
-    // With two timers, the event loop reads the socket in between.
+    // Wait for the pong with two consecutive timers. After a pause of this process, a single timer would fire before a
+    // pong that has already arrived is read. With two, the event loop reads the socket in between.
     const halfMs = this.#limits.probeMs / 2;
     this.#cancelTimeout();
     this.#cancelTimeout = this.#clock.schedule(halfMs, () => {

@@ -25,7 +25,9 @@ export interface TransportLimits {
    * timeout, up to four times this value.
    */
   readonly dialTimeoutMs: number;
-  /** The timeout for the proofs and the peer's hello: up to two and a half round trips, and a challenge. */
+  /**
+   * The timeout for authentication and the peer's hello. It allows for two and a half round trips plus `challengeMs`.
+   */
   readonly handshakeTimeoutMs: number;
   /**
    * The timeout for a link to prove that it is alive when another process connects with the same member id. Shorter

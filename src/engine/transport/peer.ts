@@ -14,7 +14,9 @@ export interface Link {
   readonly upSinceMs: number;
 }
 
-/** A connection from another boot of a peer that already has a link. */
+/**
+ * A connection from a second process with the id of a linked peer: the peer has restarted, or its volume was copied.
+ */
 export interface Rival {
   readonly connection: Connection;
   readonly hello: Hello;

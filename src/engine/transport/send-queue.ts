@@ -10,7 +10,7 @@ const MIN_FRAGMENT_SHARE = 4;
 export type Priority = "urgent" | "bulk";
 
 export interface Frame {
-  /** Must be returned with `release` after sending. */
+  /** The encoded frame. Pass the frame to `SendQueue.release` after sending, so that this buffer is reused. */
   readonly bytes: Buffer;
   /** The number of messages that end in this frame, and their bytes. */
   readonly messages: number;

@@ -51,7 +51,10 @@ export interface TransportListener {
 }
 
 export interface TransportOptions {
-  /** Called at every handshake. Only the oldest version may change, and it can only increase. */
+  /**
+   * Returns this member's hello, for each handshake. Between calls only its oldest supported version may change, and
+   * only upward.
+   */
   hello(): Hello;
   /** The address of this member in its configuration. */
   ownAddress?(): string | null;
@@ -66,7 +69,10 @@ export interface TransportOptions {
    * links are unencrypted, and only established with members that have none either.
    */
   readonly keys?: LinkKeys | null;
-  /** How a cluster without keys dials. With TLS, the HTTP server must check the peers that dial us. */
+  /**
+   * The connection options, such as TLS, for dialing peers if there is no cluster key. With TLS, it is the HTTP
+   * server's job to verify the peers that dial us.
+   */
   readonly route?: Route | undefined;
   /** Resolves host names, on every dial. */
   readonly names?: NameLookup;
@@ -155,8 +161,8 @@ export class Transport {
   }
 
   /**
-   * Above the limit, each address may have one pending handshake, so an attacker who stalls handshakes cannot lock
-   * peers out.
+   * Whether to accept another inbound handshake. Above `pendingHandshakes`, only addresses with none pending are
+   * accepted, so an attacker who stalls handshakes cannot lock peers out.
    */
   #hasRoomFor(address: string | undefined): boolean {
     const { pendingHandshakes } = this.#limits;
@@ -315,7 +321,7 @@ export class Transport {
     if (this.#options.listensOnly === true)
       return this.#drop(connection, "the peer belongs to no cluster yet", CLOSE.stopping);
     if ("code" in checked) {
-      // Send our hello anyway, so that the peer detects the same problem and reports it from its side.
+      // Send our hello before refusing the peer's, so that the peer detects the same mismatch and reports it too.
       if (dialled === null && checked.code !== CLOSE.malformed) connection.sendHello(encodeHello(local, null));
       return this.#refuse(connection, dialled, checked);
     }
@@ -459,8 +465,8 @@ export class Transport {
 
   #onEnded(connection: Connection, received: number, reason: string): void {
     const peer = this.#connections.get(connection) ?? null;
-    // A member fences itself when a peer closes with `copied`. Trust that code only from a peer that has proved that it
-    // holds a key.
+    // The close code `copied` says that another process runs with our member id, and makes this member stop voting. So
+    // trust it only from an authenticated peer.
     const code = received === CLOSE.copied && !connection.proven ? CLOSE.unproven : received;
     this.#connections.delete(connection);
     if (peer === null) return;

@@ -24,8 +24,8 @@ export class WsFactory {
 
   /** Opens a WebSocket to `url`. */
   connect(url: URL, route?: Route): WebSocket {
-    // Masking protects proxies from malicious scripts in browsers. Members do not need it, and a zero mask saves a copy
-    // of every frame.
+    // Use an all-zero WebSocket mask, which saves a copy of every frame. Masking only protects proxies from malicious
+    // scripts in browsers, so members do not need it.
     const generateMask = (mask: Buffer): void => void mask.fill(0);
     const createConnection = () => connect(url, route);
     return this.#track(new WebSocket(url, { ...this.#common, createConnection, generateMask }));

@@ -90,7 +90,7 @@ export class MemberRequests {
     }
   }
 
-  /** Whether the leader that was asked may just be slow, and no other one is known. */
+  /** Whether to keep waiting instead of resending a request: no new leader is known, and `askAgain` has not passed. */
   #awaitsAnswer({ asked, askedAtMs }: Open, nowMs: number): boolean {
     if (asked === null || this.#context.core.leads || (this.#context.linkedLeader ?? asked) !== asked) return false;
     return nowMs - askedAtMs < this.#context.waitMs("askAgain");

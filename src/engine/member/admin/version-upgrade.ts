@@ -21,7 +21,7 @@ export class VersionUpgrade {
   readonly #context: Needs;
   readonly #writes: WriteAdmission;
   readonly #states: StateHashCheck | null;
-  /** The state version that each linked peer has confirmed its data directory allows. */
+  /** For each linked peer, the state version for which it has locked older releases out of its data directory. */
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
@@ -49,7 +49,7 @@ export class VersionUpgrade {
     return Math.max(this.#context.state.version, Math.min(this.#context.newestVersion, ...understood));
   }
 
-  /** The linked peers that understand `version`, but have not confirmed that their data directories allow it. */
+  /** The linked peers that support `version`, but have not confirmed that they have locked older releases out. */
   #undecided(version: number): readonly MemberInfo[] {
     return this.#context.others.filter(
       ({ id }) =>

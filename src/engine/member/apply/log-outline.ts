@@ -28,7 +28,10 @@ interface Entry {
   readonly value: Uint8Array;
 }
 
-/** Adds the next chosen entry. Returns the same list unless the entry begins an epoch. */
+/**
+ * Updates `epochs` for the next chosen entry. A new epoch begins if the entry was first proposed in another ballot than
+ * the one before it. Otherwise the same list is returned.
+ */
 export function extendEpochs(epochs: readonly Epoch[], { slot, value }: Entry): readonly Epoch[] {
   const origin = originOf(value);
   const last = epochs.at(-1);

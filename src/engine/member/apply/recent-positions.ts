@@ -2,7 +2,10 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 
 type Position = Pick<ReplicatedState, "slot" | "revision" | "checksum">;
 
-/** How many slots' positions are kept (about 6 MiB), and so how far behind an archiver can be. */
+/**
+ * For how many recent slots the revision and checksum are kept (about 6 MiB). This limits how far behind a backup
+ * archiver can be.
+ */
 const KEPT_SLOTS = 256 * 1024;
 
 /** Remembers the state's revision and checksum after each recent slot, for comparison with peers and archivers. */
@@ -10,7 +13,8 @@ export class RecentPositions {
   /** The slot of the snapshot that the state was loaded from; 0 if there was none. */
   readonly loadedSlot: number;
   /**
-   * The last slot up to `loadedSlot` that had commands. Revision and checksum are the same from there to `loadedSlot`.
+   * The oldest slot that `at` can answer for: the last one with commands in the loaded snapshot. Revision and checksum
+   * do not change between it and `loadedSlot`.
    */
   readonly #firstSlot: number;
   readonly #revisions: number[] = [];

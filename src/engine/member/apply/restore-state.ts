@@ -32,7 +32,7 @@ export async function restoreState<S extends ReplicatedState>(
 async function restore<S extends ReplicatedState>(reader: SnapshotReader, machine: StateMachine<S>): Promise<S> {
   const name = `the snapshot of slot ${reader.handle.slot}`;
   const restorer = new StateRestorer(machine);
-  // The disk reads the next part while this one is restored, so there are two buffers.
+  // Alternate between two buffers, so that the next part of the snapshot is read while the current one is restored.
   const length = Math.min(READ_BYTES.value, reader.size);
   const buffers = [new Uint8Array(length), new Uint8Array(length)];
   const read = (offset: number, into = buffers.reverse()[0]) => reread(() => reader.read(offset, length, into));

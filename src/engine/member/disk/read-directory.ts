@@ -42,7 +42,7 @@ export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> 
   /** The slots whose entries are lost from the data directory. They were applied as no-ops. */
   readonly missing: readonly Slot[];
   readonly fence: Fence | null;
-  /** One message for each finding. Empty if the files are intact. */
+  /** A description of each corruption that was found. Empty if the files are intact. */
   readonly corruption: readonly string[];
   /** Whether records of the WAL may be lost. A slot may then also hold a value that a lost record had replaced. */
   readonly walCorrupt: boolean;

@@ -7,7 +7,7 @@ import type { MemberStatus } from "../status.ts";
 
 type Needs = Pick<Context, "parts" | "clock" | "core" | "applier" | "status">;
 
-/** The pause after an attempt doubles between these two, so that a bad disk is not rewritten without end. */
+/** The first pause between repairs. It doubles each time, so that a bad disk is not rewritten constantly. */
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5 * 60_000;
 /** Corruption that is found this long after the last repair resets the backoff. */
@@ -68,8 +68,8 @@ export class Repair {
     if (this.#corruption !== null) return;
     this.#corruption = error;
     parts.observer.corrupt?.(error);
-    // Save how far the WAL reaches. If its tail is lost and the process dies before the repair, the next start must
-    // notice.
+    // Save the number of the last synced WAL batch in the progress file. If the WAL's tail is lost and the process dies
+    // before the repair, the next start can then detect the loss.
     void parts.storage.progress.save();
     if (clock.nowMs() > this.#notBeforeMs + FORGET_MS) this.#pauseMs = FIRST_PAUSE_MS;
   }
@@ -105,8 +105,8 @@ export class Repair {
       if (this.#failures >= MAX_FAILURES && applier.canSnapshot) await this.#snapshots.rewrite();
     }
     this.#begun = true;
-    // A member whose log is forked repairs too, because it may hold the last copy of a write. The state and the entries
-    // above it must be captured together. If that is not possible now, the next tick tries again.
+    // The repair needs a snapshot and the entries above it from the same moment. If that is not possible now, the next
+    // tick tries again. A forked log is no reason to skip the repair, because it may hold the last copy of a write.
     if (!this.busy || !applier.canSnapshot || parts.storage.stats().full) return;
     const records = core.recordsAbove(applier.slot);
     if (records === null) return;

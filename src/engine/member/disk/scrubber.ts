@@ -8,16 +8,19 @@ type Needs = Pick<Context, "parts" | "core" | "applier" | "peers" | "status">;
 const BYTES_PER_TICK = bound("scrubBytesPerTick", 4 * 1024 * 1024);
 /** The pause between scrubs, as a multiple of the last scrub's duration. Also the ticks before the first scrub. */
 const REST_TICKS = bound("scrubRestTicks", 10);
-/** How often the progress file is saved. Each save costs two syncs. */
+/**
+ * The ticks (seconds) between saves of the progress file, which records how far each member's WAL reaches. Each save
+ * costs two syncs.
+ */
 export const TICKS_PER_SAVE = bound("ticksPerProgressSave", 5);
 /**
- * An idle cluster saves the progress file less often. Its only new WAL records are disk probes, which hold no votes and
- * merely show how old a copy of a data directory is.
+ * Replaces `TICKS_PER_SAVE` while the cluster is idle. Saving less often is enough then, because the only new WAL
+ * records are disk probes, which hold no votes.
  */
 export const TICKS_PER_IDLE_SAVE = 30;
 /**
- * The progress file needs one more save this many ticks after the last activity. By then, the peers have reported their
- * final counts of WAL records.
+ * The cluster counts as idle only once the progress file was saved at least this many ticks after the last activity.
+ * The peers need that long to report their final counts of WAL records.
  */
 const REPORT_TICKS = 2;
 
@@ -52,7 +55,8 @@ export class Scrubber {
     const { core, applier, peers, parts } = this.#context;
     const { ballot, lastSlot, inContact } = core.status();
     const activity = [ballot.round, lastSlot, applier.slot, ...peers.all()].join();
-    // Having no leader counts as activity, because this member then cannot tell whether the others are idle.
+    // Note the time of the last activity, which decides how often to save. Having no leader counts as activity, because
+    // this member then cannot tell whether the others are idle.
     if (activity !== this.#activity || !inContact) this.#activeAtTick = this.#ticks;
     this.#activity = activity;
     const isIdle = this.#savedAtTick >= this.#activeAtTick + REPORT_TICKS;

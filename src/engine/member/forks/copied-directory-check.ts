@@ -1,7 +1,7 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Boot } from "../peers/log-report.ts";
 
-/** How many boots of each member are remembered. */
+/** How many boots (runs of the process) of each member are remembered, to detect a rolled-back data directory. */
 export const MAX_BOOTS = 16;
 
 /** Merges reports of boots: for each member, its newest boots, newest first, each with its highest known record. */

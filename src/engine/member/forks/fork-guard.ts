@@ -99,7 +99,8 @@ export class ForkGuard {
       conflictOf(this.#context.applier.outline, report) ??
       link.hashes.compare(this.#context.applier, report.applied) ??
       (isFirst ? this.#lostVote(report) : null);
-    // Ignore the boots that a forked peer reports. They could fence a member that the only side with a quorum needs.
+    // If the logs have forked, isolate the peer and skip the rollback check below. Evidence from a forked peer could
+    // fence a member that the only side with a quorum needs.
     if (slot !== null) return this.#separate(peer, link, report.name, slot);
     const proof = findRollback(this.#boot, [...this.#boots, ...report.boots]);
     if (proof !== null) return this.#fenceAsCopy(proof, report);
@@ -127,7 +128,10 @@ export class ForkGuard {
     if (outline.epochs.at(-1) !== this.#reportedEpoch) this.report();
   }
 
-  /** Call this about once a second. */
+  /**
+   * Raises due fork alarms, and sends this member's log report. Fences this member if it has no quorum and the other
+   * side of a fork has raised an alarm about it. Call this about once a second.
+   */
   tick(): void {
     if (this.#isOut) return;
     this.#settle();
@@ -188,9 +192,9 @@ export class ForkGuard {
   }
 
   /**
-   * Fences this member if it runs on an old copy of its data directory. A copy can have a quorum of an earlier
-   * configuration, and then both sides of the fork would serve. A sole voter does not wait for the other side's alarm,
-   * because its own alarm would fence those members as they start.
+   * Fences this member if a forked peer proves that it runs on an old copy of its data directory. Such a copy may have
+   * a quorum under its outdated configuration, so both sides of the fork would serve. The member first waits for the
+   * peer's fork alarm, unless it is the sole voter: its own alarm would then fence the other members as they start.
    */
   #endSecondQuorum({ report, differsAt }: Link): void {
     if (report === null || differsAt === null || findRollback(this.#boot, report.boots) === null) return;

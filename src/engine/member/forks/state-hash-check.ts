@@ -22,8 +22,8 @@ type Needs = Pick<
  */
 const PATIENCE_TICKS = 5;
 /**
- * How many ticks a diverged member gets to repair its state before a long log can fence it. Its log may already be long
- * when it restarts.
+ * A member whose state has diverged takes no snapshots, and is fenced when its WAL grows too large. It gets at least
+ * this many ticks to repair the state first, because the WAL may already be large at startup.
  */
 const REPAIR_TICKS = 600;
 
@@ -45,8 +45,8 @@ export interface StateHashCheckDeps {
 const VERDICTS = { sound: null, maybeDiverged: "maybeDiverged", diverged: "diverged", wrong: "diverged" } as const;
 
 /**
- * Compares the hashes that one peer reports with this member's, slot by slot. All members do so, for
- * `ReplicatedState.logChecksum`. A difference there means that the logs differ, so `ForkGuard` handles it.
+ * Compares the log checksums (`ReplicatedState.logChecksum`) that one peer reports with this member's at the same
+ * slots. `ForkGuard` uses it, because a difference means that the logs have forked.
  */
 export class PeerHashes {
   /** The last slot at which the peer and this member had the same hash. */
@@ -91,8 +91,9 @@ export class StateHashCheck {
   readonly #deps: StateHashCheckDeps;
   readonly #links = new Map<MemberId, Link>();
   /**
-   * The peers whose state differs. An entry stays after its link closes, so that an outvoted peer does not interrupt
-   * this member again by reconnecting.
+   * The peers whose state hash differs from this member's. Each new mismatch stops this member from serving until a
+   * majority confirms its hash. So a peer stays in the set when its link closes, or each reconnect would do that
+   * again.
    */
   readonly #mismatchedPeers = new Set<MemberId>();
   /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
@@ -153,7 +154,10 @@ export class StateHashCheck {
     );
   }
 
-  /** Proposes an entry if a diverged peer needs a snapshot of a later slot, which an idle cluster would never reach. */
+  /**
+   * Proposes an entry without writes if a peer asks for a snapshot beyond the end of the log, as one with a diverged
+   * state may. An idle cluster would otherwise never reach that slot.
+   */
   snapshotWanted(slot: Slot): void {
     if (this.#context.mayPropose && slot > this.#context.core.status().lastSlot) this.#deps.writes.proposeTime();
   }
@@ -198,7 +202,7 @@ export class StateHashCheck {
     this.#settle();
   }
 
-  /** Call this about once a second. */
+  /** Sends the state hash to the peers, and advances the repair of a diverged state. Call this about once a second. */
   tick(): void {
     const { peers, others } = this.#context;
     for (const peer of this.#mismatchedPeers)
@@ -242,8 +246,9 @@ export class StateHashCheck {
       this.#mismatchedPeers.add(peer);
       this.#differedAt = Math.max(this.#differedAt, report.slot);
     }
-    // Check against the peer's majority-confirmed hash only if it is newer than this member's. The newer one wins,
-    // because an outvoted peer can gain a majority when other members restart with its version of the application.
+    // Also compare with the last hash that a majority confirmed to the peer, if that is newer than our own
+    // confirmation. The newer one wins, because the majority can change sides when members restart with another
+    // application version.
     if (report.confirmed.slot <= this.#confirmed.slot) return;
     if (this.#matches(report.confirmed) === false) this.#wrongBy ??= "peer";
     this.#confirm(report.confirmed.slot);

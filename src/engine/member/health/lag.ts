@@ -9,16 +9,19 @@ export class Lag {
   /** The slot to reach; null while everything that is known to be chosen is applied. */
   #target: number | null = null;
   #sinceMs = 0;
-  /** How long the last target took. Infinity until the first is reached, because the state can be hours old. */
+  /**
+   * The last measured lag: how long it took to apply up to the previous `#target`. Infinity before the first
+   * measurement, because the state can be hours old.
+   */
   #tookMs = Infinity;
 
-  /** Call this when the leader changes: the member may have missed a lot. */
+  /** Forgets the measured lag. Call this when the leader changes, because the member may have missed many entries. */
   reset(): void {
     this.#target = null;
     this.#tookMs = Infinity;
   }
 
-  /** Call this after each turn in which the member knows a leader. */
+  /** Updates the lag from the last applied and chosen slots. Call this after applying entries, if a leader is known. */
   update(applied: number, chosen: number, nowMs: number): void {
     if (applied >= chosen) {
       this.#target = null;
@@ -30,7 +33,7 @@ export class Lag {
     }
   }
 
-  /** Whether the member has reached a target since the last reset. */
+  /** Whether the lag has been measured since the last `reset`. */
   get isKnown(): boolean {
     return this.#tookMs !== Infinity;
   }

@@ -45,7 +45,7 @@ export class LatencyMeter {
     this.#links.delete(peer);
   }
 
-  /** Call this once a second. */
+  /** Pings each linked peer whose last ping was answered or is lost. Call this once a second. */
   tick(): void {
     for (const [peer, link] of this.#links)
       if (link.pingedAtMs === null || this.#context.clock.nowMs() - link.pingedAtMs >= PING_LOST_MS)
@@ -68,7 +68,7 @@ export class LatencyMeter {
     addSample(link.roundTripsMs, tookMs);
     this.#context.parts.observer.roundTrip?.(from, tookMs / 1_000);
     link.pingedAtMs = null;
-    // One slow sample is ignored. A peer that was paused once must not slow down the next failover.
+    // Use the second slowest recent round trip, so that one pause of a peer does not slow down the next failover.
     const [slowestMs = 0, roundTripMs = slowestMs] = link.roundTripsMs.toSorted((a, b) => b - a);
     const latency = { roundTripMs, syncMs: syncMicroseconds / 1_000 };
     this.#context.core.step({ type: "latency", member: from, latency });

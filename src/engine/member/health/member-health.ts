@@ -12,8 +12,9 @@ import type { Context } from "../context.ts";
 type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "awake" | "status">;
 
 /**
- * How long a member waits for progress before it counts as down and not as slow. With slow disks it waits as long as
- * the core does, which is at most 6 s. That leaves time for a probe and a report, so a hung disk is found within 10 s.
+ * The least time without progress after which a member counts as down, and not just slow. With slow disks it grows with
+ * `chosenStallMs`, up to 6 s. Including the waits for a probe write and a health report, a hung disk is detected within
+ * 10 s.
  */
 const MIN_PATIENCE_MS = 5_000;
 /** A linked peer counts as silent once more than this many of its health reports in a row are missing. */
@@ -105,7 +106,10 @@ export class MemberHealth {
     return isLive(this.#reportOf(peer)?.problem ?? null);
   }
 
-  /** Whether the other voters that report to be ready are a quorum. They then hold every chosen value. */
+  /**
+   * Whether the cluster can do without this member's data: a quorum of other voters is ready, and so holds every chosen
+   * value.
+   */
   get isDispensable(): boolean {
     const { core, status } = this.#context;
     const isReady = (peer?: Peer): boolean => peer?.report?.problem === null && peer.missedReports <= MISSED_REPORTS;
@@ -148,7 +152,10 @@ export class MemberHealth {
     this.#lag.reset();
   }
 
-  /** Call this after each turn. `eventful`: the core emitted events, so the role or the leader may have changed. */
+  /**
+   * Updates the lag after each `Member.#turn`, and reports a change of health. `eventful` means that the Paxos core
+   * emitted events, so the role or the leader may have changed.
+   */
   turnEnded(eventful: boolean): void {
     const wasKnown = this.#lag.isKnown;
     if (this.#context.core.leader !== null)
@@ -161,7 +168,7 @@ export class MemberHealth {
     if (this.#context.status.has("diskStalled")) this.#setDiskStalled(false);
   }
 
-  /** Call this about once a second. */
+  /** Checks for a stalled disk, and sends this member's health to its peers. Call this about once a second. */
   tick(): void {
     const { core, status } = this.#context;
     const isStalled = !status.has("fenced") && core.status().diskWaitMs >= this.#patienceMs;
@@ -181,8 +188,8 @@ export class MemberHealth {
     const problem = this.problem();
     // A diverged member reports that it is behind, so that it is not promoted and is the last choice for a handover.
     const behind = this.#isBehind || problem === "diverged";
-    // Do not report the change from ready to `newLeader`. All members make it at once, and their reports would delay
-    // the new leader's first write.
+    // Send no extra health report for the change from ready to `newLeader`. All members go through it after an
+    // election, and their reports would delay the new leader's first write.
     const isKnown = this.#told?.problem === problem || (this.#told?.problem === null && problem === "newLeader");
     if (when === "ifChanged" && isKnown && this.#told?.behind === behind) return;
     this.#told = { problem, behind };

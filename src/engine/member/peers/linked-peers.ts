@@ -57,7 +57,9 @@ export class LinkedPeers {
     this.#open.add(peer);
   }
 
-  /** Returns false if the link was not open. */
+  /**
+   * Restricts the link to log reports again (see `blocks`), without disconnecting. Returns false if it was not open.
+   */
   close(peer: MemberId): boolean {
     return this.#open.delete(peer);
   }
@@ -66,7 +68,10 @@ export class LinkedPeers {
     return this.#open.has(peer);
   }
 
-  /** A link that is up but not open carries only log reports, in both directions. */
+  /**
+   * Whether to drop a message to or from `peer`. Until `ForkGuard` has found that both logs agree, a link carries only
+   * log reports.
+   */
   blocks(peer: MemberId, message: PeerMessage): boolean {
     return !this.has(peer) && this.#versions.has(peer) && message.type !== "logReport";
   }

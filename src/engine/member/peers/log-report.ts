@@ -30,7 +30,9 @@ export function readCheckpoint(reader: ByteReader): Checkpoint {
   return { slot: readSlot(reader), checksum: reader.u32() };
 }
 
-/** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
+/**
+ * The size limit of a `LogReport`, above any valid one. It limits the work of comparing logs (rule 26, bounded work).
+ */
 const MAX_REPORT_BYTES = 32 * 1024;
 
 /** A summary of a member's log, which a peer compares with its own to detect a fork. */

@@ -11,8 +11,8 @@ import { MAX_EPOCHS } from "../apply/log-outline.ts";
  */
 const MAX_COMMAND_BYTES = 16 * 1024 * 1024;
 /**
- * The highest log time that a peer may announce. No real clock gets there. The next leader would log a higher value,
- * which would leave no room for deadlines.
+ * The highest log time (the cluster's clock for leases) that a peer may announce. No real clock gets there. Without
+ * this limit, the next leader could adopt a time so large that no deadline could be added to it.
  */
 const MAX_LOG_TIME_MS = 2 ** 52;
 

@@ -101,7 +101,10 @@ const READING: Format<"time" | "timeConfirmed"> = {
   read: (reader) => ({ timeMs: reader.u53(), ballot: readBallot(reader) }),
 };
 
-/** The format of each message. Its first byte is its position here, so a new message goes at the end. */
+/**
+ * The encoder and decoder of each message type. A type's index here is its first byte on the wire, so add new types at
+ * the end.
+ */
 const FORMATS: { readonly [T in MessageType]: Format<T> } = {
   paxos: {
     write: (writer, { message }) => writeMessage(writer, message),

@@ -12,8 +12,8 @@ export interface MemoryUse {
 }
 
 /**
- * A delete is never refused, but it may take memory for a while. Deleting everything may take the state to this
- * multiple of its quota, and no further.
+ * The multiple of its quota that the state may reach if everything in it is deleted. Deletes are never refused,
+ * although they take extra memory for a while.
  */
 export const MAX_OVERSHOOT = 1.4;
 /**
@@ -62,7 +62,10 @@ export class MemoryQuota {
     return this.counted.usedBytes >= quota || this.own.usedBytes >= CEILING * quota;
   }
 
-  /** Whether the state is full, and the machine cannot make room. Only then is growth refused. Otherwise it waits. */
+  /**
+   * Whether the state is at its memory quota even without what the state machine can free. Writes that grow the state
+   * are then refused. While it is only `full`, they wait.
+   */
   get exhausted(): boolean {
     const { memory } = this.#context.state;
     const essential = usedBytes({ ...memory, buffers: memory.buffers - memory.expendable });
@@ -77,7 +80,9 @@ export class MemoryQuota {
     this.#quotas.set(peer, quotaBytes);
   }
 
-  /** Called about once a second. */
+  /**
+   * Sends this member's quota to its peers, and tells the observer if memory became full or free. Called every second.
+   */
   tick(): void {
     this.report(this.#context.peers.all());
     const members = new Set(allMembers(this.#context.core.configuration).map(({ id }) => id));

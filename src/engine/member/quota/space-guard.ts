@@ -101,7 +101,7 @@ export class SpaceGuard {
     this.#context.core.step({ type: "transferLeadership", target: successor });
   }
 
-  /** Called about once a second. */
+  /** Reports the disk's state to the peers, and tries to free space if it is full. Called about once a second. */
   tick(): void {
     this.report(this.#context.peers.all());
     this.#update();

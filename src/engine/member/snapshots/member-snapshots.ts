@@ -21,7 +21,10 @@ const KEPT_WALS = 4;
  * Added to the limit on the WAL that is kept for lagging peers, because the WAL grows and shrinks by whole segments.
  */
 const SEGMENTS_BYTES = bound("spareWalBytes", 128 * 1024 * 1024);
-/** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
+/**
+ * A member that starts with more WAL segments than this takes a snapshot, so that they can be deleted. Each restart
+ * leaves a small segment behind.
+ */
 const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
 
 export interface MemberSnapshotsDeps {
@@ -152,7 +155,7 @@ export class MemberSnapshots {
     if (peers === Infinity && this.#readers.length === 0) return null;
     const { walBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_WALS * this.#everyBytes + SEGMENTS_BYTES.value - walBytes;
-    // When room gets short, stop keeping the WAL for archivers first, so that lagging peers do not lose theirs.
+    // Near the size limit, stop keeping old WAL for backup archivers, so that it can still be kept for lagging peers.
     const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
     const above = Math.min(
       peers,

@@ -7,7 +7,10 @@ import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
 
-/** How long to wait for a part before probing with an empty request, which makes the peer send no data twice. */
+/**
+ * How long to wait for the next part of a snapshot before probing the peer. The probe requests zero bytes, so that a
+ * peer that is only slow sends nothing twice.
+ */
 const RETRY_MS = 1_000;
 /** How many retries may go unanswered before the fetch is abandoned. The peer may be restarting. */
 const MAX_RETRIES = bound("fetchRetries", 15, 2);
@@ -20,8 +23,8 @@ const PATIENT_RETRIES = bound("patientRetries", 5);
 const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
 /**
- * No more is requested ahead than the link has been delivering in this time, because Paxos accept messages queue behind
- * snapshot parts.
+ * Limits the snapshot bytes in flight to what the link delivers in this time, because Paxos accept messages queue
+ * behind them.
  */
 const WINDOW_MS = 500;
 
@@ -31,7 +34,7 @@ export interface SnapshotFetchDeps {
   readonly partBytes: number;
   nowMs(): number;
   send(to: MemberId, message: PeerMessage): void;
-  /** Whether the state is still wrong, or older than a snapshot at this slot. */
+  /** Whether the member still needs a snapshot of `slot`, because it has not applied that slot yet. */
   needs(slot: Slot): boolean;
   /** Writes the snapshot to disk. Resolves once it is synced and verified. */
   write(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -156,8 +159,8 @@ export class SnapshotFetch {
   async #finish(handle: SnapshotHandle): Promise<void> {
     try {
       await this.#deps.write(handle, this.#parts());
-      // If this member has meanwhile taken a snapshot of its own at this slot or above, the storage keeps the local
-      // snapshot and never reads the fetched one.
+      // Skip the install if the storage ignored the fetched snapshot. It does so if this member has meanwhile taken its
+      // own at the same slot or a later one.
       if (!this.#consumed) return;
       await this.#deps.install(handle);
     } catch (error) {

@@ -34,7 +34,10 @@ export interface SnapshotServerDeps {
  * read, a busy member would leave the link idle.
  */
 const PARTS_PER_READ = bound("partsPerRead", 4);
-/** The delay before each read while clients are waiting for this member. It allows about 1.5 Gbit/s. */
+/**
+ * The pause before each read of the snapshot file while this member has pending writes. It throttles a transfer to
+ * about 1.5 Gbit/s.
+ */
 const PACE_MS = 4;
 
 type Request = Omit<Extract<PeerMessage, { type: "snapshotRequest" }>, "type">;
@@ -86,7 +89,7 @@ export class SnapshotServer {
       const { size } = transfer.reader;
       const offset = Math.min(request.offset, size);
       transfer.usedAtMs = this.#deps.nowMs();
-      // A request that does not continue the previous one replaces it.
+      // If the requested range does not follow the previous one, as after a lost part, continue from the new offset.
       if (offset !== transfer.end) transfer.next = offset;
       transfer.end = Math.min(size, offset + Math.min(request.length, MAX_WINDOW_PARTS.value * this.#deps.partBytes));
       if (!transfer.sending) await this.#send(from, transfer);

@@ -5,11 +5,12 @@ import type { Context } from "../context.ts";
 
 type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | "status" | "step" | "state">;
 
-/** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */
+/** The pause after a failed snapshot, because on a full disk a failed attempt costs as much as a successful one. */
 const RETRY_MS = 2_000;
 /**
- * This many WAL records count like `everyBytes` of log toward the next snapshot, however small they are. Each may be a
- * batch of its own, which a replay checks and decodes, and which takes two sectors with its end marker.
+ * Makes many small WAL records trigger a snapshot sooner: this many count as an extra `everyBytes` of log. Even a tiny
+ * record can be a batch of its own, which a replay must check and decode, and which takes two sectors with its end
+ * marker.
  */
 const EVERY_RECORDS = 16_384;
 

@@ -2,13 +2,13 @@ import { type Ballot, ballotsEqual, compareBallots, sortableBytes, ZERO_BALLOT }
 import type { ReplicatedState } from "../../state/replicated-state.ts";
 import { AwakeTime } from "./awake-time.ts";
 
-/** A reading of log time by the leader of `ballot`. */
+/** A value of log time (the cluster's clock for leases and sessions), and the ballot of the leader that read it. */
 export interface Reading {
   readonly timeMs: number;
   readonly ballot: Ballot;
 }
 
-/** A reading as the `advanceTime` command holds it. */
+/** A `Reading` with its ballot encoded as bytes, as the `advanceTime` command stores it. */
 export interface LogTime {
   readonly timeMs: number;
   readonly ballot: Uint8Array;
@@ -44,20 +44,20 @@ export class LogClock {
   readonly #time = new AwakeTime(0, MAX_STEP_MS);
   #ballot = ZERO_BALLOT;
   #ballotBytes: Uint8Array = new Uint8Array();
-  /** The awake time at which this member began to read the clock for `#ballot`. */
+  /** When this member first read log time as the leader of `#ballot`, on the `AwakeTime` clock. */
   #leadsSinceMs = 0;
-  /** Log time minus awake time, for the leader of `#ballot`. */
+  /** What this leader adds to its local `AwakeTime` clock to get log time. */
   #offsetMs = 0;
-  /** The log time until which a quorum has confirmed that it was live under `#ballot`. */
+  /** The latest log time that a quorum has acknowledged to this leader. See `LogTimeAnnouncer`. */
   #confirmedMs = 0;
   #heard: Reading = { timeMs: 0, ballot: ZERO_BALLOT };
   #heardBallotBytes: Uint8Array = new Uint8Array();
   readonly #maxAheadMs: () => number;
 
   /**
-   * While there are deadlines, `maxAheadMs` limits how far log time can be ahead of what a quorum has logged or
-   * confirmed. A leader may have lost its quorum, and its successor may adopt its readings. Without this limit, they
-   * would end the leases of clients that could not renew them. With a limit below one commit, log time would run slow.
+   * While leases or other deadlines exist, log time may run at most `maxAheadMs` ahead of what a quorum has logged or
+   * confirmed. Otherwise a leader without a quorum would keep counting, its successor could adopt that time, and leases
+   * would expire that nobody was able to renew. The limit must exceed one commit, or log time would run slow.
    */
   constructor(maxAheadMs: () => number) {
     this.#maxAheadMs = maxAheadMs;
@@ -70,7 +70,7 @@ export class LogClock {
 
   // Methods for every member.
 
-  /** The newest reading that a leader has announced outside the log. */
+  /** The newest log time that a leader has announced in a `time` message, without writing it to the log. */
   get heard(): Reading {
     return this.#heard;
   }
@@ -135,7 +135,10 @@ export class LogClock {
     return applied.compareTimeBallot(this.#ballotBytes) > 0;
   }
 
-  /** How far this leader's log time is ahead of the state's, up to `#limitMs`. Only `read` discards the excess. */
+  /**
+   * How much log time has passed on this leader since the last value in the applied state, capped at `#limitMs`. Time
+   * above the cap is dropped from the clock only when `read` is called.
+   */
   #unloggedMs(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
     this.tick(nowMs);
     if (!ballotsEqual(ballot, this.#ballot)) {

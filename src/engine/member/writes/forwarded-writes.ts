@@ -11,7 +11,10 @@ import type { WriteDone, WriteSource } from "./write.ts";
 
 type Needs = Pick<Context, "machine" | "peers">;
 
-/** A message is sent once its answers hold this many bytes of data. One answer adds up to about 4 MiB. */
+/**
+ * The results of forwarded writes are sent to the follower as soon as they add up to this many bytes. The last result
+ * can exceed that by up to about 4 MiB.
+ */
 const MESSAGE_BYTES = bound("answerMessageBytes", 256 * 1024);
 /** While a link has this many bytes queued, the peer's writes that have large answers are not proposed. */
 const CONGESTED_BYTES = bound("congestedBytes", 4 * 1024 * 1024, 500);

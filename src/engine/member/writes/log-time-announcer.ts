@@ -19,7 +19,7 @@ type Needs = Pick<
 export class LogTimeAnnouncer {
   readonly #context: Needs;
   readonly #writes: WriteRouter;
-  /** The last confirmation of this member and of each linked peer. */
+  /** The last announced log time that each member has confirmed, for this member and its linked peers. */
   readonly #confirmations = new Map<MemberId, Reading>();
   #announcedAtMs = -Infinity;
 
@@ -38,7 +38,8 @@ export class LogTimeAnnouncer {
     const { logClock, core, state, clock, applier, peers, self } = this.#context;
     const nowMs = clock.nowMs();
     if (logClock.isDue(core.ballot, state, nowMs)) return this.#writes.proposeTime();
-    // Announce nothing while an entry is in flight, because then only its commit shows that the cluster makes progress.
+    // Announce log time at most every `RESOLUTION_MS`, and not while an entry is in flight: only that entry's commit
+    // can then show that the cluster makes progress.
     if (nowMs - this.#announcedAtMs < RESOLUTION_MS || applier.slot < core.status().lastSlot) return;
     this.#announcedAtMs = nowMs;
     const reading = { timeMs: logClock.read(core.ballot, state, nowMs), ballot: core.ballot };

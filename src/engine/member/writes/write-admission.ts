@@ -57,7 +57,7 @@ const WINDOW_BYTES = bound("writeWindowBytes", 4 * 1024 * 1024, 500);
  * follower reports the outcome as unknown.
  */
 const PEER_HEADSTART_MS = 500;
-/** The share of `maxBytes` that expensive writes may take while they wait. */
+/** The share of the write queue's `maxBytes` that may be filled by expensive writes which `WritePacer` holds back. */
 const PACED_SHARE = 3 / 4;
 /** How many urgent writes a member accepts beyond `maxWrites`. */
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
@@ -304,8 +304,8 @@ export class WriteAdmission {
    */
   #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
     if (!hasRoomFor(write, pacer)) return false;
-    // The leader weighs a write by the work of applying it. A follower weighs only its size, because it only delays
-    // later writes on the link to the leader.
+    // Estimate the write's cost. On the leader, that is the work of applying it. On a follower only its size counts,
+    // because there it delays other writes only by occupying the link to the leader.
     write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
     if (write.weight > 0) write.flow ||= flowOf(write.command, this.#context.commands.senderBytes(write.command));
     if (!hasRoomFor(write, pacer)) return false;
@@ -338,8 +338,8 @@ export class WriteAdmission {
     this.#heldBytes -= write.command.length;
     assert(this.#held > 0 || this.#heldBytes === 0, "no bytes are held when no write is");
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
-    // Sessions do not record some refusals (see `isForgotten`). On a retry, such a refusal leaves the outcome unknown,
-    // because another copy of the write may be executed, earlier or later.
+    // Report an unknown outcome if a retried write gets a refusal that its session does not record (see `isForgotten`).
+    // Another attempt of the same write may have been executed, or may still be.
     const isUnreliable =
       write.maybeExecuted && "type" in outcome && isForgotten(this.#context.machine.results, outcome);
     write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);

@@ -35,7 +35,7 @@ const BATCH_COMMANDS = bound("batchCommands", 1_024);
 const BATCH_BYTES = bound("batchBytes", 256 * 1024);
 /** How long to skip a member that refused a batch because it does not lead. */
 const REFUSAL_MS = 10;
-/** An upper bound for the commands that advance log time in one proposal. A new leader needs two. */
+/** The bytes reserved in each proposal for `advanceTime` commands. A new leader's first proposal can have two. */
 const LOG_TIME_BYTES = 2 * 36;
 
 /** With these errors, the leader did not execute a write and never will, so the write may go to another leader. */
@@ -60,7 +60,10 @@ export class WriteRouter {
   readonly #space: SpaceGuard;
   readonly #limits: BatchLimits;
   readonly #batches = new Map<number, Batch>();
-  /** The ids of the proposals without an outcome. A batch ends earlier if all its writes expire. */
+  /**
+   * The ids of the proposals whose outcome the Paxos core has not reported yet. Unlike in `#batches`, an id stays here
+   * after all its writes have timed out.
+   */
   readonly #proposals = new Set<number>();
   #nextId: number;
   /** The last batch that only advanced log time. */
@@ -75,7 +78,8 @@ export class WriteRouter {
     this.#space = space;
     this.#admission = admission;
     this.#limits = { batchCommands: BATCH_COMMANDS.value, batchBytes: BATCH_BYTES.value, ...limits };
-    // The first id is random, because a leader may answer a batch of the previous boot over a link of this one.
+    // Start the batch ids at a random number, so that a late answer to a batch from before a restart matches no new
+    // one.
     this.#nextId = context.parts.nonceSeed;
   }
 
@@ -98,8 +102,8 @@ export class WriteRouter {
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
     this.#admission.refuseLeaderOnly();
-    // Forward to an election's candidate rather than to the known leader. The candidate is newer information, because a
-    // member forgets it on hearing from a leader.
+    // Prefer the candidate that this member supports to its last known leader. Hearing from a leader clears the
+    // candidate, so a candidate that is set is the more recent of the two.
     const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
@@ -318,8 +322,8 @@ export class WriteRouter {
     const timeoutMs = this.#context.waitMs("request");
     const cutoffMs = this.#context.clock.nowMs() - timeoutMs;
     for (const [id, batch] of this.#batches) if (batch.oldestAtMs <= cutoffMs) this.#expireIn(id, batch, cutoffMs);
-    // A write that has too little time left to be chosen is refused. Otherwise, behind a long queue, every write would
-    // leave just before its deadline, and no client would learn an outcome.
+    // Refuse queued writes early if too little time is left to commit them. Otherwise, behind a long queue, every write
+    // would be sent just before its deadline, and time out with an unknown outcome.
     const hasLeader = this.#context.mayPropose || this.#context.linkedLeader !== null;
     const neededMs = hasLeader ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
     this.#admission.expire(cutoffMs + neededMs, hasLeader);

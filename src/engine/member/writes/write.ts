@@ -12,7 +12,7 @@ export interface WriteSource {
 }
 
 export interface Write extends PacedWrite {
-  /** The order of arrival. Writes that are sent together stay in this order. 0: it goes first. */
+  /** The write's number in order of arrival, by which the queue is sorted. 0 puts a write ahead of all others. */
   readonly order: number;
   readonly done: WriteDone;
   readonly acceptedAtMs: number;
@@ -43,7 +43,7 @@ export interface Batch {
   readonly startedAtMs: number;
   /** The leader that this batch was forwarded to; null if it was proposed here. */
   readonly leader: MemberId | null;
-  /** The number of commands that this member added before the first write. */
+  /** How many time commands (`timestamp` and `advanceTime`) precede the writes in the proposed entry. */
   readonly prefix: number;
   /** When the oldest of its unanswered writes was accepted. */
   oldestAtMs: number;

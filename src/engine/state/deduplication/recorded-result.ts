@@ -3,7 +3,9 @@ import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import type { Digest } from "../../../base/codec/digest.ts";
 import type { Result, ResultRules } from "../../state-machine.ts";
 
-/** The approximate size of a recorded result, and of each part of it, in bytes. */
+/**
+ * The approximate memory of a result that is kept for retries, in bytes. A large result counts as several such parts.
+ */
 export const RESULT_PART_BYTES = 112;
 
 /** The result of an executed request, and the digest of its body (`low` and `high`). */

@@ -1,7 +1,8 @@
 import { LIMITS } from "../../../base/limits.ts";
 
 /**
- * The largest `sessionWindow`. A session with that many parts, plus the largest result, fits in one snapshot record.
+ * The upper limit for `sessionWindow`, the results that one session keeps. A full session, plus the largest possible
+ * result, must fit in one snapshot record.
  */
 export const MAX_SESSION_WINDOW = 8192;
 

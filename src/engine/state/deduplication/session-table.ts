@@ -48,7 +48,7 @@ export class SessionTable<R extends Result> implements StateTable {
   /** A counter that increments whenever any session is used. */
   #uses = 0;
   readonly #sessionsOf = new Shares();
-  /** The size of each owner's recorded results. See `partsOf`. */
+  /** The size of the results that are kept for retries, for each session owner, in units of `RESULT_PART_BYTES`. */
   readonly #partsOf = new Shares();
   /** The session and sequence number of the command being executed. Set by `answer`, for `remember`. */
   #session: Session<R> | null = null;

@@ -14,7 +14,10 @@ export class Session<R extends Result> {
   readonly id: number;
   /** The name of the sender that opened it. */
   owner = "";
-  /** The table's epoch in which this object was made. `SessionTable.freeze` begins a new epoch. */
+  /**
+   * The copy-on-write generation in which this object was made. Each snapshot (`SessionTable.freeze`) begins a new one,
+   * and older sessions must be copied before a change.
+   */
   readonly epoch: number;
   /** The client no longer needs the results up to this sequence number, so they are not kept. */
   acknowledged = 0;
@@ -24,7 +27,7 @@ export class Session<R extends Result> {
   lastUseMs = 0;
   /** The results, keyed by sequence number. All keys are above `acknowledged`. */
   readonly #results: Map<number, RecordedResult<R>>;
-  /** The total number of parts in all results. See `partsOf`. */
+  /** The total size of this session's results, in units of `RESULT_PART_BYTES`. */
   #parts = 0;
   /** Neighbors in the LRU list. */
   older: Session<R> | null = null;
@@ -80,7 +83,7 @@ export class Session<R extends Result> {
 
   write(writer: ByteWriter): ByteWriter {
     writer.u53(this.id).u53(this.acknowledged).u53(this.lastUse).u53(this.lastUseMs).u32(this.#results.size);
-    // The map's insertion order follows the log, so all members write the same bytes.
+    // The results need no sorting: every member inserted them in log order, so all write the same bytes.
     for (const [sequence, recorded] of this.#results) writeRecordedResult(this.#rules, writer.u53(sequence), recorded);
     return writer.raw(utf8(this.owner));
   }

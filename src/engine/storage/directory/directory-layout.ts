@@ -2,8 +2,8 @@
 export const IDENTITY_FILE = "identity.json";
 export const BOOTSTRAP_FILE = "bootstrap.json";
 /**
- * A forked directory must never be deleted automatically. Its fence has its own file name, so that this is known even
- * if the file's contents are corrupt.
+ * The files that bar a member from voting. A forked log has its own file name, because such a directory must never be
+ * deleted automatically, even if the file's contents are corrupt.
  */
 export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as const;
 /**

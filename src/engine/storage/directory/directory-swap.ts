@@ -27,7 +27,10 @@ const DOCUMENTS = [
   BOOTSTRAP_FILE,
   IDENTITY_FILE,
 ];
-/** Everything that a member stores. The identity comes last: a directory that has it is complete. */
+/**
+ * The files and directories that a swap moves, in order. The identity file is last, so a directory that has it is
+ * complete.
+ */
 const CONTENTS = [WAL_DIRECTORY, SNAPSHOT_DIRECTORY, ...DOCUMENTS];
 
 /**

@@ -40,7 +40,7 @@ export class ProgressFile implements Progress {
   /** The document that this process last wrote, as JSON. */
   #saved: string | null = null;
   #writing: Promise<void> = Promise.resolve();
-  /** A write is queued behind the running one. Further calls share it. */
+  /** Whether a write of the file is queued but has not started. Further calls of `save` share that write. */
   #queued = false;
   #closed = false;
 
@@ -84,7 +84,8 @@ export class ProgressFile implements Progress {
       await writeChecksummed(this.#fileSystem, this.#path, document);
       this.#saved = json;
     } catch {
-      // Ignore the error: the WAL reports a full or failing disk, and the older file's lower bounds are still true.
+      // Ignore a failed save. The WAL reports a full or failing disk, and the previous file stays valid, because it
+      // holds only lower bounds.
     }
   }
 }

@@ -84,7 +84,8 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   requireWritable(path);
-  // Not an import: on Node.js 22 and 24, loading the module prints a warning, also in commands that lock nothing.
+  // Load SQLite here instead of importing it. Node.js 22 and 24 print a warning when it loads, which would otherwise
+  // also appear in commands that lock nothing.
   const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
   const database = new DatabaseSync(path, { timeout: 0 });
   try {

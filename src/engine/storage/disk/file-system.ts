@@ -167,7 +167,7 @@ class NodeFileHandle implements FileHandle {
 /** With O_DIRECT, the position, the length and the memory must all be aligned to the blocks of the disk. */
 const BLOCK_BYTES = 4096;
 
-/** Aligned memory that no read is using. */
+/** An aligned buffer that is kept for the next O_DIRECT read; null while a read is using it. */
 let spare: Uint8Array | null = null;
 
 /** Fills `into` from any position of a file that was opened with O_DIRECT. Returns less only at the end of the file. */

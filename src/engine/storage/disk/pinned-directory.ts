@@ -73,8 +73,8 @@ export class PinnedDirectory implements FileSystem {
   async lock(path: string): Promise<() => Promise<void>> {
     await this.pin();
     const name = relative(this.#given, path);
-    // Lock by the real path, because SQLite would resolve the /proc link anyway. If the directory is replaced
-    // meanwhile, the next file operation notices.
+    // Lock through the directory's ordinary path and not its descriptor in /proc, because SQLite, which takes the lock,
+    // would resolve that link anyway. If the directory is replaced meanwhile, the next file operation notices.
     const unlock = await this.#call(path, () => this.#disk.lock(join(this.#path, name)));
     if (name !== LOCK_FILE) return unlock;
     try {

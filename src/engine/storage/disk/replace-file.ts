@@ -24,7 +24,7 @@ export async function replaceFile(
     }
     await check?.(temporary);
   } catch (error) {
-    // Free the space: the disk may be full.
+    // Delete the temporary file, because the disk may be full.
     await fileSystem.remove(temporary).catch(() => {});
     throw error;
   }

@@ -43,11 +43,11 @@ export interface RecoveredWal {
   readonly nextSegment: number;
 }
 
-/** The WAL must agree with these facts from the other files. */
+/** What the snapshot, the bootstrap record and the progress file say. A WAL that contradicts them is corrupt. */
 export interface WalEvidence {
   readonly snapshot: SnapshotHandle | null;
   readonly bootstrapped: boolean;
-  /** The batch of the sync watermark; 0 if there is no watermark. */
+  /** The number of the last WAL batch that the progress file records as synced; 0 if there is no such file. */
   readonly watermark: number;
 }
 
@@ -63,9 +63,9 @@ interface OpenedSegment {
 interface WalScan extends WalDirectory {
   memory: Uint8Array;
   /**
-   * The checksums of the newest segments when they were first read. The second read must match, because a faulty read
-   * that returns zeros would pass for a torn write or an unused segment. Undefined if the directory is not locked,
-   * because a member may then be writing.
+   * Recovery reads the newest segments twice, and these are the checksums from the first read. The second must match,
+   * because a faulty read that returns zeros would pass for a torn write or an unused segment. Undefined if the
+   * directory is not locked, because a member may then be writing.
    */
   readonly checksums: Map<number, number> | undefined;
 }

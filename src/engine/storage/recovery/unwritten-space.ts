@@ -1,7 +1,10 @@
 import { corrupt } from "../errors.ts";
 import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../wal/sector.ts";
 
-/** A sector with at most this many bits set counts as blank, with bit rot. A batch's magic number alone has more. */
+/**
+ * A sector with at most this many bits set still counts as blank, to tolerate bit rot. The start of a batch cannot be
+ * mistaken for one, because its magic number alone has more.
+ */
 const MAX_DECAYED_BITS = 8;
 /**
  * Garbage within this distance of the WAL's end counts as corruption, because a misdirected write covers a page, and
@@ -11,10 +14,10 @@ const PAGE_BYTES = 4096;
 
 /** The batch that a crash may have interrupted. */
 export interface TornBatch {
-  /** Its possible sequence numbers, ascending. */
+  /** The sequence numbers that the interrupted batch may have, ascending. */
   readonly sequences: readonly number[];
   readonly offset: number;
-  /** Null if its header was not written. */
+  /** The offset at which the interrupted batch would end; null if its header was not written. */
   readonly end: number | null;
 }
 

@@ -35,7 +35,7 @@ export interface SnapshotHeader {
 export interface SnapshotShape {
   readonly header: SnapshotHeader;
   readonly headerBytes: number;
-  /** Whether to correct one flipped bit under each checksum. */
+  /** Whether to try to fix a checksum mismatch by correcting a single flipped bit. */
   readonly salvage: boolean;
 }
 
@@ -150,7 +150,7 @@ export function chunkChecksum(chunk: Uint8Array, slot: number, index: number): n
  */
 function correctFlippedBit(bytes: Uint8Array, found: number, stored: number): boolean {
   const difference = found ^ stored;
-  // The bit is in the stored checksum itself.
+  // If the two checksums differ in just one bit, the stored checksum has the flipped bit and the data is intact.
   if ((difference & (difference - 1)) === 0) return true;
   for (let bit = 8 * bytes.length - 1, effect = 1; bit >= 0; bit--) {
     effect = (effect >>> 1) ^ (effect % 2 === 0 ? 0 : CRC32_POLYNOMIAL);

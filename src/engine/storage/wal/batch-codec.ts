@@ -22,7 +22,7 @@ const HEADER_BYTES = 53;
 
 // Checksums of headers and positions use our own crc32, because for so few bytes a call into zlib costs more.
 
-/** Reused for each batch. */
+/** The buffer for encoding batch headers. All batches reuse it. */
 const headerWriter = new ByteWriter(HEADER_BYTES);
 const placeWriter = new ByteWriter(32);
 

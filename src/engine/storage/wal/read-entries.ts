@@ -18,8 +18,8 @@ export interface WalDirectory {
 }
 
 /**
- * Reads the values of a run, in slot order. Stops before `maxBytes` is exceeded, but returns at least one. These bytes
- * were synced, so anything invalid in them throws `SYNOD_ERR_CORRUPT` (rule 14, corrupt disk).
+ * Reads the values of consecutive slots from one WAL segment. Stops before `maxBytes` is exceeded, but returns at least
+ * one. These bytes were synced, so anything invalid in them throws `SYNOD_ERR_CORRUPT` (rule 14, corrupt disk).
  */
 export async function readRun(wal: WalDirectory, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
   const file = join(wal.directory, segmentName(run.segment));

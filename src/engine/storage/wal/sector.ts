@@ -23,7 +23,7 @@ export function sectorsFor(bytes: number): number {
 
 /** A buffer for the sectors of a batch. All batches reuse it, so that a write allocates no memory. */
 export class SectorBuffer {
-  /** A larger batch gets a buffer of its own. */
+  /** The largest batch that uses the shared buffer. A larger one gets a temporary buffer of its own. */
   static readonly MAX_KEPT_BYTES = 1024 * 1024;
   #bytes = new Uint8Array(16 * 1024);
 

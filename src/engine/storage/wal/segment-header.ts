@@ -13,7 +13,10 @@ import type { Slot } from "../../../paxos/ids.ts";
  */
 export interface SegmentHeader {
   readonly segment: number;
-  /** The size of the file, to detect a truncated one. It holds until the next segment begins. */
+  /**
+   * The preallocated size of the segment file, to detect truncation. The file may be trimmed once a later segment
+   * exists.
+   */
   readonly sizeBytes: number;
   readonly promised: Ballot;
   readonly ownRound: number;

@@ -13,7 +13,7 @@ export interface SlotRun {
   readonly segment: number;
   readonly firstSlot: number;
   lastSlot: number;
-  /** The batches with these entries are between the two positions. They can hold other records as well. */
+  /** `offset` to `end` is the byte range of the segment that holds these entries, perhaps among other records. */
   readonly offset: number;
   end: number;
 }
@@ -23,7 +23,7 @@ export class SegmentIndex {
   readonly #segment: number;
   readonly #runs: SlotRun[] = [];
   #end = 0;
-  /** The position after the last gap between batches, which no run may span. Only a salvaged segment has gaps. */
+  /** The offset after the last unreadable stretch of a salvaged segment, which no `SlotRun` may span; otherwise 0. */
   #wholeFrom = 0;
   #lowestSlot = Infinity;
   #highestSlot = 0;

@@ -50,12 +50,15 @@ interface CurrentSegment {
   readonly blank: BlankRange;
 }
 
-/** The records of a batch. With `repeatsAbove` they repeat all entries above that slot, and open a segment. */
+/**
+ * The records of a batch. A repair sets `repeatsAbove`: the batch then rewrites all entries above that slot, in a new
+ * segment.
+ */
 type BatchRecords = EncodedRecords & { readonly repeatsAbove?: Slot };
 
 interface PendingRepeat {
   readonly batch: BatchRecords;
-  /** `batch` is written once the record with this number is durable. */
+  /** The last record that was appended before the repair's `batch`, which is written once that record is durable. */
   readonly after: number;
   readonly done: PromiseWithResolvers<void>;
 }
