@@ -7,7 +7,7 @@ import { overClient } from "./operations.ts";
 
 /** The last key that a run writes. A watch that has seen it has seen everything. */
 const END_KEY = "end";
-/** The keys outlast the longest run. If this process is killed, the cluster deletes them after this time. */
+/** The TTL of the lease on a chaos run's keys. It outlasts the longest run, and cleans up if this process is killed. */
 export const KEYS_TTL_MS = 3 * 3_600_000;
 /** The timeout of each step of the final audit. It is long enough for pods that were down at Ctrl-C to come back. */
 const FINISH_MS = 60_000;
@@ -80,7 +80,8 @@ export class Audit {
     // Wait until the watch opened by `start` sees `END_KEY`. It never will if the cluster's revision went back.
     const wentBack = end <= (this.#watched.at(-1)?.revision ?? 0);
     const broken = wentBack ? null : await inTime(this.#watching);
-    // Go on if the watch was merely stuck: that is a violation, provided that a new watch reaches `END_KEY`.
+    // Throw if the watch failed, but not if it timed out. A stuck watch counts as a violation if the new watch below
+    // does reach `END_KEY`.
     if (broken !== null && broken !== LATE) throw broken;
     for (let from = Math.min(this.#firstRevision, end); ;) {
       // Revisions before `from` are compacted, so take their changes from the watch that ran during the faults.

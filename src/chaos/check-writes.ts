@@ -2,7 +2,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { type Clock, pause } from "../base/time/clock.ts";
 import type { Client } from "../client/scoped-client.ts";
 
-/** All writers count in one key, so not even a writer that crashes makes the data grow. */
+/** The counter that the check increments. All writers share it, so that crashed writers leave no keys behind. */
 const KEY = "synod/check/counter";
 /** The pauses between two writes and between two printed reports. Neither is a timeout. */
 const REST_MS = 100;

@@ -23,7 +23,8 @@ export function connector(urls: () => readonly string[]): Connect {
 
 /** Starts the clients of `synod chaos`. All their keys have the prefix and the lease. */
 export function addClients(load: Load, connect: Connect, prefix: string, lease: string): void {
-  // Failovers would gather all workers on one member. So each returns to its own member every few seconds.
+  // Each worker reconnects to its own member every few seconds. Otherwise failovers would gather all workers on one
+  // member.
   const work = async (number: number): Promise<void> => {
     await using client = connect(number);
     // Connect first, so that connecting does not count towards the first request's latency.

@@ -11,8 +11,8 @@ export interface Fault {
 }
 
 /**
- * All faults, in the order of injection. Those that need a flag come early, so that a short run has them. A wipe must
- * follow an election.
+ * All faults, in the order of injection. Those that need a flag come early, so that a short run has them. Deleting a
+ * volume must follow a fault that causes an election, because the published new leader proves that a controller runs.
  */
 const FAULTS: readonly Fault[] = [
   { method: "stop", whom: "the leader" },

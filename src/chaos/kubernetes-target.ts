@@ -18,7 +18,10 @@ export class KubernetesTarget implements Target {
   readonly description: string;
   readonly tunnelled = true;
   readonly #pods: PodNodes;
-  /** The ballot in the leader's ConfigMap before the last fault. A change shows that a controller runs. */
+  /**
+   * The ballot in the leader ConfigMap before the last fault. A volume is deleted only if that ballot has changed
+   * since, which proves that a controller runs.
+   */
   #recordedBallot: string | undefined;
 
   constructor(pods: PodNodes) {
@@ -99,7 +102,7 @@ export class KubernetesTarget implements Target {
     });
   }
 
-  /** Unlike `kubectl drain`, this leaves all other pods on the node. */
+  /** Cordons the pod's node for a while, and evicts the pod. Unlike `kubectl drain`, it evicts no other pods. */
   async #drain(pod: V1Pod, hurry: AbortSignal): Promise<void> {
     const { client } = this.#pods;
     const node = nodeOf(pod);

@@ -7,18 +7,18 @@ import { ballotText, compareBallots } from "../paxos/ballot.ts";
 import type { LocalNode } from "../local/local-node.ts";
 import { nowMs } from "./time.ts";
 
-/** The pause between attempts to open a member's events. News of a restarted leader can be this late. */
+/** The pause between attempts to open a member's event stream. A restarted member's election can be seen this late. */
 const RECONNECT_MS = 250;
 /** Reopen an event stream after this much silence, because a tunnel to a node that has lost power stays open. */
 const IDLE_MS = 20_000;
 
 export interface Leader {
   readonly name: string;
-  /** Such as "3.4821". */
+  /** The ballot with which this leader was elected, such as "3.4821". */
   readonly ballot: string;
   /** When this command learned of the election, by its own clock, because the member's clock may differ. */
   readonly atMs: number;
-  /** When it stepped down. Absent if it did not say so. */
+  /** When this leader stepped down. Absent if it sent no `steppedDown` event, for example because it was killed. */
   untilMs?: number;
 }
 

@@ -13,9 +13,11 @@ const KEYS_PER_EPOCH = 5;
 const OLD_SHARE = 0.05;
 /** The default for a client's longest pause between requests. Eight clients then send about 200 requests a second. */
 const REST_MS = 50;
-/** Avoids a tight loop while a member is down. */
+/** A client's pause after a failed request, which avoids a tight loop while a member is down. */
 const FAILED_REST_MS = 20;
-/** Short enough that an outage ends the lock under its holder. */
+/**
+ * The TTL of the lock that the clients compete for. It is short, so that an outage makes the lock expire while held.
+ */
 const LOCK_TTL_MS = 3_000;
 /** Once in this many acquisitions of the lock, the holder stalls until the lock has expired. */
 const STALLS_EVERY = 20;
@@ -121,7 +123,7 @@ export class Load {
     return pause(systemClock, ms, this.signal);
   }
 
-  /** The checks need each write to have a value of its own. */
+  /** Returns a unique value to write, because the checks identify each write by its value. */
   newValue(): string {
     return String(this.#values++);
   }

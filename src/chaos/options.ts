@@ -9,7 +9,7 @@ export interface ChaosFlags extends Partial<KubernetesFlags> {
   readonly deleteVolumes?: true;
   readonly drain?: true;
   readonly faults?: number;
-  /** In seconds, like `timeout`. */
+  /** How long the chaos run lasts, in seconds. */
   readonly duration?: number;
   readonly timeout: number;
   readonly keyPrefix: string;

@@ -36,7 +36,7 @@ export interface Result {
   readonly longestPauseMs: number;
   /** The longest time for which the command itself stood still, as on a laptop that sleeps. 0 if that was brief. */
   readonly stalledMs: number;
-  /** The time for which the command waited and could not tell whether the cluster was well. */
+  /** For how long `synod chaos` could not see the cluster's state. Pauses and recovery times may include this time. */
   readonly blindMs: number;
   /** The number of requests that ended with each error code, after the client's retries. */
   readonly errors: Readonly<Record<string, number>>;
@@ -68,7 +68,10 @@ export function verdictLine({ verdict, faults, acknowledged, checks, longestPaus
   return `${verdict.toUpperCase()}: ${parts.join(", ")}`;
 }
 
-/** A `blindMs` below this gets no remark, because clients may take this long to reconnect after an outage. */
+/**
+ * The report mentions that the cluster could not be observed only if that lasted this long, because clients may need
+ * this time to reconnect after an outage.
+ */
 const BRIEF_MS = 2_000;
 
 /** Sentences that a reader needs beside the verdict. */

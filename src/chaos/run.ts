@@ -20,9 +20,9 @@ import { formatElapsed, formatMs, msOf, nowMs, nsOf } from "./time.ts";
 const POLL_MS = 250;
 /** The load runs this long at full strength around each fault, so that the report shows what is normal. */
 const CALM_MS = 2_000;
-/** Often enough for the pause on the screen to look like a stopwatch. */
+/** How often the screen is redrawn: often enough for the displayed write pause to run like a stopwatch. */
 const DRAW_MS = 100;
-/** If this process stands still for longer, its clients show a pause that the cluster did not cause. */
+/** If this process itself freezes for longer, the report says so, because the cluster did not cause that pause. */
 const STALL_MS = 500;
 
 export interface RunParts {
@@ -101,7 +101,7 @@ export class Run {
         () => null,
       );
     this.#begin(target.nameFault(fault.method, fault.whom), victims, nowMs());
-    // An error for one member must not end the run while another is still held down.
+    // Wait for every `takeDown` even if one fails, so that the run cannot end while a member is still held down.
     const requests = await Promise.allSettled(victims.map((name) => target.takeDown(name, fault.method, interrupt)));
     const refused = requests.find((request) => request.status === "rejected");
     const downAtOnce = await findDown();
@@ -162,7 +162,7 @@ export class Run {
       if (this.#awakeMs >= untilMs) return this.#notRecovered();
     }
     const end = await this.#untilFullStrength();
-    // Ctrl-C is the usual end of a run that only observes, so it counts as early only if the cluster is not well.
+    // Ctrl-C is the usual way to end `--watch`, so report an early end only if the cluster is unhealthy.
     if ("verdict" in end && this.#weakness !== null) return end;
     return this.#faults.length > 0 ? null : { verdict: "undecided", reason: "This command saw no member go down." };
   }

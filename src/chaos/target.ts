@@ -54,7 +54,7 @@ export async function fullStrength(target: Target): Promise<Members | string> {
  */
 async function askMembers(nodes: readonly LocalNode[]): Promise<Members | string> {
   const clients = nodes.map(({ url }) => new MemberClient(url, { timeoutMs: ASK_MS }));
-  // The leader's reports are a second old, and may be those of a process that has ended. So ask each member.
+  // Ask each member directly. The leader's view of them is a second old, and may describe a process that has ended.
   const answers = await Promise.allSettled(clients.map((client) => client.status()));
   for (const { name, health, peers } of answers.flatMap((it) => (it.status === "fulfilled" ? it.value : []))) {
     if (!health.ready) return `${name} is not ready: ${health.reason}.`;

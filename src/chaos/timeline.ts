@@ -10,14 +10,14 @@ const LANE = 30;
 const DECADE = 40;
 const BAR = 3;
 const CHARACTER = 7;
-/** The lines of the logarithmic scale. A client gives a request up at the last one. */
+/** The grid lines of the logarithmic latency axis. The last one is the clients' request timeout. */
 const SCALE_MS = [1, 10, 100, 1_000, 10_000];
 /** The steps that the time axis may have. */
 const TICKS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1_200];
-/** Shorter pauses are not marked, because the clients rest between their requests. */
+/** The shortest write pause that the chart marks. Shorter ones are normal, because clients rest between requests. */
 const MARKED_PAUSE_MS = 500;
 
-/** Maps a point in time to its place. */
+/** Maps a point in time to its x coordinate in the chart. */
 type Scale = (atMs: number) => number;
 
 /** An SVG with a lane for each member and the latencies below, on one time axis. A long run gets a wider picture. */

@@ -24,7 +24,7 @@ import { forgetCommand, runCommand } from "./backup-run-command.ts";
 import { orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
 import { yesOption } from "./question.ts";
 
-/** How long to wait for the next part of a backup. */
+/** The idle timeout of a backup's download from a member. */
 const PART_MS = 30_000;
 const SOURCE = "path or s3:// URL of an archive or of one backup, or - for standard input";
 const SAVE_FROM_CONTAINER = `To get a backup out of a container, run one of these on your own machine:
@@ -152,8 +152,8 @@ async function requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags
 }
 
 /**
- * Skips the test restore: this often runs in a member's container, which lacks the memory for a second copy of the
- * state.
+ * Writes a backup to standard output, without the usual test restore. The command often runs in a member's container,
+ * which lacks the memory for a second copy of the state.
  */
 async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
   requireNoTerminal("A backup");

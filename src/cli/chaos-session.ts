@@ -18,10 +18,10 @@ import { Run } from "../chaos/run.ts";
 import { healthyLeader, type Target } from "../chaos/target.ts";
 import { printable } from "../base/text/printable.ts";
 
-/** npx and the launcher pass Ctrl-C on, so one key press arrives several times within this time. */
+/** Signals within this time count as one Ctrl-C, because npx and synod's launcher each forward the same key press. */
 const ECHO_MS = 1_000;
 
-/** Asks, runs, cleans up and reports. Resolves with the exit code. */
+/** Runs `synod chaos`: asks for confirmation, injects faults, cleans up and reports. Resolves with the exit code. */
 export async function runSession(flags: ChaosFlags): Promise<number> {
   const screen = new Screen(flags.json === true ? process.stderr : process.stdout);
   const file = flags.report ?? `synod-chaos-${new Date().toISOString().slice(0, 19).replaceAll(":", "")}.html`;

@@ -19,7 +19,7 @@ export function completionCommand(): Command {
     });
 }
 
-/** This module lets zsh run bash completion functions. */
+/** Loads zsh's bashcompinit, so that zsh can run the completion script for bash. */
 const FOR_ZSH = "autoload -Uz compinit bashcompinit && compinit && bashcompinit\n";
 
 /**

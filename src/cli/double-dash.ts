@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
 /**
- * Requires that a command is exactly what follows `--`. Otherwise an unset variable in `synod lock $NAME -- nice job`
- * would take the lock "nice", and `synod lock name job --wait 5` would take the option of the job.
+ * Requires that the child command is exactly what follows `--`. Otherwise an unset variable in `synod lock $NAME --
+ * nice job` would take the lock "nice", and in `synod lock name job --wait 5` synod would consume the job's `--wait`.
  */
 export function requireSeparator(self: Command): void {
   const command = self.processedArgs.at(-1) as readonly string[];

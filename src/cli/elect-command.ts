@@ -68,7 +68,8 @@ async function campaign(
   let leadership: Lock | null = null;
   const own = (): OwnPlace => ({ value, leadership });
   const closeStatus = listen === undefined ? () => {} : await serveElection(scope.coordination, name, listen, own);
-  // A command that has exited by itself ends the campaign, even if the lock is lost right after that.
+  // Aborted to stop campaigning: on a stop signal, or once the child command has exited by itself, even if the lock is
+  // lost right after that.
   const over = new EitherSignal(stop);
   let outcome = null as Outcome;
   const lead: Work<string, void> = async (lock, { ended }) => {
@@ -105,7 +106,7 @@ async function serveElection(
   const server = await serveStatus(address, () => {
     const { value, leadership } = own();
     if (leadership?.held !== true) return { name, leads: false, remainingMs: 0, leader };
-    // `leader` can still name the previous leader, and the application must not write with that leader's token.
+    // Answer from our own lock. `leader` can still name the previous leader, whose token the application must not use.
     const { key, token, remainingMs } = leadership;
     return { name, leads: true, remainingMs: Math.floor(remainingMs), leader: { value, key, token } };
   });

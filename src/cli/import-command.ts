@@ -13,7 +13,7 @@ Example:
   synod import --from-etcd etcd.db --data data --name a --address 10.0.1.1:7400
 `;
 
-/** Options that get an explanation, because whoever gives one expects the import to read from a running etcd. */
+/** Options that are refused with an explanation, because they suggest that the import connects to a running etcd. */
 const REFUSED = ["follow", "cacert", "cert", "key", "user", "password"];
 
 export function importCommand(): Command {

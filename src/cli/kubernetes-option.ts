@@ -29,7 +29,7 @@ export function withCluster(command: Command): Command {
   return withKubernetesOptions(command.option("--kubernetes <name>", description, parseKubernetesName));
 }
 
-/** Lets every command with --endpoint reach a cluster on Kubernetes. The option may also come before its name. */
+/** Lets every command with --endpoint take --kubernetes instead, before or after the command's name. */
 export function acceptKubernetes(program: Command, finished: AbortSignal | undefined): void {
   withCluster(program).hook("preAction", async (_program, command) => {
     const isTunneled = takesEndpoint(command);

@@ -61,7 +61,7 @@ async function runLocked(
   const period = onceIn === undefined ? null : { at: Date.now(), lengthMs: toMs(onceIn) };
   if (wait === undefined) await refuseOwnLock(contest, name);
   const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : toMs(wait) };
-  // A command that has exited under the lock keeps its exit code, even if the lock is lost right after that.
+  // Keep the child command's exit code here, so that it is returned even if the lock is lost right after the exit.
   let outcome = null as Outcome;
   const work = async (lock: Lock, scope: HeldScope<string>): Promise<void> => {
     outcome = await (period === null ? runWhileHeld(lock, command) : runOnce(lock, scope, command, period));

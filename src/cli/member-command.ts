@@ -165,7 +165,7 @@ async function replace(member: string, address: string, { wait, ...flags }: Wait
   const before = await client.members();
   const old = before.members.find(({ id }) => id === member) ?? membersNamed(before.members, member, "voter")[0];
   const removed = before.removed.includes(member);
-  // The command is idempotent: repeating it after it has succeeded is not an error.
+  // Succeed if the member has already been replaced, so that the command is safe to repeat.
   if (removed && before.members.some((entry) => entry.address === address)) return show(before);
   if (old === undefined) {
     throw new SynodError(

@@ -37,7 +37,7 @@ export function hasReadableArguments(argv: readonly string[]): boolean {
   return !argv.some((argument) => argument.includes(REPLACEMENT)) || isUtf8(givenBytes());
 }
 
-/** The raw arguments, if the system exposes them. If not, returns invalid UTF-8, so the caller assumes the worst. */
+/** The bytes of the command line. Without /proc it returns invalid UTF-8, so that suspect arguments are refused. */
 function givenBytes(): Uint8Array {
   try {
     return readFileSync("/proc/self/cmdline");

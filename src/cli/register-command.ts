@@ -43,7 +43,7 @@ async function register(
 ): Promise<number> {
   writable(Buffer.from(key));
   const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
-  // `stop` unregisters at once, so that the command gets no new requests while it finishes the ones in flight.
+  // Unregister as soon as a stop signal arrives, so that the child command gets no new requests while it shuts down.
   const options = { ttlMs: toMs(ttl), signal: stop, ended: scope.ended, ...renewWhile };
   const failed = new Promise<never>((_, reject) => {
     scope.coordination.register(key, value, options).catch((error: unknown) => stop.aborted || reject(error));

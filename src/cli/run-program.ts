@@ -23,8 +23,8 @@ async function loadProgram(name: string | undefined, signal: AbortSignal): Promi
 export async function runProgram(): Promise<void> {
   endWhenOutputFails();
   stopWithLauncher();
-  // Under NODE_USE_ENV_PROXY, Node's own agent uses the proxy of the environment. A corporate proxy can reach neither
-  // this machine nor the network of the cluster. The environment is left unchanged for commands that synod runs.
+  // Replace Node's HTTP agent, which uses a proxy under NODE_USE_ENV_PROXY. A corporate proxy can reach neither this
+  // machine nor the cluster's network. The variable stays set for commands that synod runs.
   http.globalAgent = new http.Agent();
   forgetEmptyVariables();
   /** Closes the tunnels of --kubernetes, which would keep the process alive. */
@@ -41,8 +41,8 @@ export async function runProgram(): Promise<void> {
 }
 
 /**
- * Stops this process when its launcher dies. If Node was too old, the launcher (bin/synod.mjs) started this process
- * with a newer one. A channel to it would not survive `sizeHeap`, so this checks whether the parent has changed.
+ * Stops this process when bin/synod.mjs dies, which is its parent if the user's Node.js was too old. It polls the
+ * parent's pid, because an IPC channel would be closed when `sizeHeap` re-executes Node.js.
  */
 function stopWithLauncher(): void {
   const launcher = process.env["SYNOD_LAUNCHER_PID"];

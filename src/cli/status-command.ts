@@ -19,7 +19,9 @@ import { printable, shellWord } from "../base/text/printable.ts";
 /** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
 const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "RTT", "SYNC", "ADDRESS"];
-/** An archive that is this far behind may have no archiver any more. */
+/**
+ * If an archive lags by more than this, the status suggests `synod backup forget`, because its archiver may be gone.
+ */
 const STOPPED_MS = 5_000;
 
 export function statusCommand(): Command {

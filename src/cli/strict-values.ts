@@ -1,7 +1,10 @@
 import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
 import { editDistance } from "../base/input/nearest.ts";
 
-/** Options and arguments that accept any text, even empty. `kv del --prefix` is not affected: its argument is "key". */
+/**
+ * The names of options and arguments that may be any text, even empty. `kv del --prefix ""` is still refused, because
+ * that argument is named "key".
+ */
 const ANY_TEXT: ReadonlySet<string> = new Set(["value", "prefix", "command"]);
 /**
  * Options and arguments that take any text but the empty one. "endpoint" is here because line breaks may separate URLs.
@@ -43,12 +46,12 @@ function checkFirst(taker: Option | Argument, isOption: boolean): void {
   if (ANY_TEXT.has(name)) return;
   const parse = taker.parseArg ?? ((text: string): unknown => text);
   taker.argParser((text, earlier: unknown) => {
-    // An unset shell variable gives an empty value, which as a path means the current directory.
+    // Refuse an empty value, as from an unset shell variable. As a path, it would mean the current directory.
     if (text === "") throw new InvalidArgumentError("It must not be empty.");
     if (NON_EMPTY_TEXT.has(name)) return parse(text, earlier);
     if (text.trim() === "" || /\p{Cc}/u.test(text))
       throw new InvalidArgumentError("It must not be blank, or have a line break or another control character.");
-    // An unset shell variable without quotes gives no value at all, so the next option would be taken as the value.
+    // Refuse a value that looks like an option: in `--data $UNSET --yes`, `--yes` would become the value of `--data`.
     if (isOption && text.startsWith("--")) throw new InvalidArgumentError("It looks like an option, not like a value.");
     return parse(text, earlier);
   });

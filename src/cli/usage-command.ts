@@ -23,7 +23,7 @@ export function usageCommand(): Command {
 
 async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<void> {
   const endpoints = clientEndpoints(endpoint);
-  // Measure the load first, because reading all keys adds to it.
+  // Measure the clients' requests before scanning the keys, so that this command's own reads are not counted.
   const loads = await Promise.allSettled(endpoints.map(loadOf));
   await using client = connect(endpoint);
   process.stdout.write(`${await withProgress("reading the keys", (report) => spaceTable(client, prefix, report))}\n`);

@@ -113,7 +113,7 @@ function quoted(value: Uint8Array): string {
 async function reportOutages(client: Pick<Client<unknown>, "get">, signal: AbortSignal): Promise<void> {
   let isAway = false;
   while (!signal.aborted) {
-    // It does not matter whether the key exists: a linearizable read needs a leader with a majority.
+    // Probe the cluster by reading an arbitrary key, because any linearizable read needs a leader with a majority.
     const failure = await client.get("synod", { timeoutMs: OUTAGE_CHECK_MS }).then(
       () => null,
       (error: unknown) => error,

@@ -60,7 +60,9 @@ export interface ControllerOptions {
   readonly clock?: Clock;
 }
 
-/** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
+/**
+ * How many clusters are reconciled at once. The limit per namespace keeps its slow members from blocking all workers.
+ */
 const WORKERS = { concurrency: 12, perNamespace: 4 };
 
 /**
@@ -271,7 +273,7 @@ export class Controller {
   }
 }
 
-/** Coded errors are logged with their message. Only unexpected errors, which are bugs, include a stack trace. */
+/** The log fields for an error. Only errors other than `SynodError`, which are bugs, include a stack trace. */
 function describe(error: unknown): object {
   if (error instanceof SynodError) return { code: error.code, reason: error.message };
   return {

@@ -26,7 +26,7 @@ export interface StartOptions {
  */
 export async function startController(options: StartOptions): Promise<Controller> {
   const { config, namespace: own } = await connectionFromEnvironment();
-  // A restarted container keeps its host name. The random part makes the identity unique to this process.
+  // Add a random suffix to the Lease identity, because a restarted container keeps its host name.
   const identity = options.identity ?? `${hostname()}_${randomBytes(4).toString("hex")}`;
   const controller = new Controller({
     config,

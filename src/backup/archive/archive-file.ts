@@ -21,8 +21,8 @@ export interface ArchiveFile extends Position, TimelineId {
   readonly name: string;
   readonly kind: "backup" | "segment";
   /**
-   * A log segment holds the slots after this one. For a full backup, this is the slot at which the archive had ended
-   * before, which tells a lost segment from a gap.
+   * For a log segment: the slot just before its first one. For a full backup: the slot at which the archive ended
+   * before it, which lets a reader tell lost segments from slots that were never archived.
    */
   readonly afterSlot: number;
   /**
@@ -68,7 +68,7 @@ export function prefixOf(backup: TimelineId & Pick<Position, "slot">): string {
   return `${idOf(backup)}-${String(backup.slot).padStart(SLOT_DIGITS, "0")}`;
 }
 
-/** The name without a directory. `digest` is a SHA-256 in hex. */
+/** Builds the name of an archive file, without its directory. `digest` is a SHA-256 in hex. */
 export function fileName(file: Omit<ArchiveFile, "name">, digest: string): string {
   const numbers = NUMBERS.map((field) => file[field]).join("-");
   return `${prefixOf(file)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${file.kind}`;
@@ -104,7 +104,10 @@ export function backupName(
   return fileName({ ...about, ...facts, kind: "backup", earliestMs: atMs, latestMs: atMs, logBytes: 0 }, digest);
 }
 
-/** Throws `SYNOD_ERR_BAD_BACKUP` if the name belongs to another backup. A mix-up would restore another point. */
+/**
+ * Throws `SYNOD_ERR_BAD_BACKUP` if an archive file's name does not match the backup in it. A restore picks files by
+ * name, so it would otherwise restore the wrong point.
+ */
 export function requireOwnName(name: string, backup: HashedBackup): void {
   const file = parseFileName(name);
   if (file === null || backupName(backup, file) === name) return;

@@ -100,7 +100,7 @@ function requirePoint(backup: ReadBackup, point: Point): ReadBackup {
   );
 }
 
-/** A bucket has no real directories, so for a bucket this is decided by the name alone. */
+/** Whether a location is a directory rather than one backup. S3 has no real directories, so there the name decides. */
 async function isDirectory(location: string): Promise<boolean> {
   if (URL_LIKE.test(location)) return parseUrl(location).parts.length === 0 || !location.endsWith(".backup");
   return (await reading(location, () => stat(location))).isDirectory();

@@ -101,7 +101,10 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   };
 }
 
-/** The `wanted` entries of the top level, and the contents of the newest log directories among them, at most `last`. */
+/**
+ * Lists the archive's top-level entries that pass `wanted`, and the files in the newest `last` log directories among
+ * them.
+ */
 async function listDirectories(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
   const listing = new Map([...top].filter(([name]) => wanted(name)));
   const directories = [...listing.keys()].filter((name) => LOG_DIRECTORY.test(name)).sort();

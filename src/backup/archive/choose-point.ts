@@ -26,7 +26,7 @@ export interface Point {
   readonly revision?: number | undefined;
   /** Milliseconds since 1970, by the clock of the leader that logged a write. */
   readonly timeMs?: number | undefined;
-  /** The id of a timeline. The point may also lie in one of its ancestors. */
+  /** The value of `--cluster`: the timeline to restore. The timelines that it was restored from are searched too. */
   readonly cluster?: string | undefined;
 }
 

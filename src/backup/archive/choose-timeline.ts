@@ -20,13 +20,13 @@ interface Succession {
   readonly other: string;
   readonly revision: number;
   /**
-   * Orders the records. Choices count from 1. A record from a cluster's origin has 0, because the origin is older than
-   * any choice that names the cluster.
+   * The sequence number that decides between contradicting records: the later one wins. Records of `synod backup
+   * choose` count from 1. A record from a restore has 0, because it predates any choice that names the new cluster.
    */
   readonly number: number;
   /**
-   * Whether the user said that the successor replaces the other timeline, which allows pruning it. Being restored from
-   * a timeline is not enough, because a drill is too.
+   * Whether the user said that the successor replaces the other timeline, which allows pruning that timeline. A restore
+   * alone does not imply this, because it may be a drill while the original cluster still runs.
    */
   readonly replaces: boolean;
 }
@@ -44,7 +44,9 @@ export function candidatesOf(catalog: Catalog, records = validRecords(catalog)):
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
 }
 
-/** The timelines whose writes a restore of `source` would lose, and that nobody has decided against. */
+/**
+ * The timelines whose writes a restore of `source` would lose: all others that have written keys and have no successor.
+ */
 export function leftOutBy(catalog: Catalog, source: Timeline | null): Timeline[] {
   return candidatesOf(catalog).filter((each) => each !== source && !isUnused(each));
 }
@@ -87,9 +89,9 @@ function choicesIn(names: readonly string[]): Succession[] {
 }
 
 /**
- * The records of succession in a cluster's origin. The cluster succeeds the timelines as its restore saw them, and its
- * ancestors as far as it has their writes. The origin has no timeline number for an ancestor, so an ancestor counts
- * only if it has a single timeline.
+ * Derives which timelines a restored cluster succeeds from its origin, the record of how it was created. They are the
+ * timelines that its restore saw, and its ancestors up to the revisions that it inherited. The origin has no timeline
+ * number for an ancestor, so an ancestor counts only if it has a single timeline.
  */
 function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Succession[] {
   const { ancestors = [], archive } = timeline.facts?.origin ?? {};
@@ -112,8 +114,8 @@ function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Su
 }
 
 /**
- * The ends of the timelines, for the origin of a cluster that is restored from `source`. The limit drops old timelines
- * first, because they already have a successor.
+ * The last revision of each timeline, which a cluster restored from `source` records in its origin. Beyond
+ * `MAX_ANCESTORS`, old timelines are dropped first, because they already have a successor.
  */
 export function endsSeen(catalog: Catalog, source: Timeline): ArchivedEnd[] {
   return [...new Set([source, ...candidatesOf(catalog), ...catalog.timelines.toReversed()])]

@@ -34,7 +34,7 @@ export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<b
 export class Scrubber {
   #lastName = "";
   #notBeforeMs = -Infinity;
-  /** The last file of another timeline that the store did not deliver. */
+  /** The last file that the scrubber could not read, among those outside the archiver's own timeline. */
   #unreadable: { readonly name: string; readonly message: string } | null = null;
 
   /** Names a file of another timeline that could not be verified. */
@@ -64,7 +64,7 @@ export class Scrubber {
       if (isSound === false) await markCorrupt(store, file);
       this.#lastName = file.name;
       this.#notBeforeMs += file.bytes / rate;
-      // Stop after a full backup, because it may be large, and merging waits for this step.
+      // End this scrubbing step after a full backup, because it may be large, and segments are merged only afterwards.
       if (isBackup(file)) return;
     }
   }

@@ -30,7 +30,7 @@ const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
 export interface Segment extends Pick<ArchiveFile, "cluster" | "timelineNumber" | "afterSlot"> {
-  /** The slot of the full backup whose directory gets the file. */
+  /** The slot of the full backup that this segment follows. The segment is stored in that backup's log directory. */
   readonly backupSlot: number;
   /** In the order of their slots, and without the entries that have no commands. */
   readonly entries: readonly LogEntry[];

@@ -8,14 +8,14 @@ import { addSegment, prefetch } from "./log-segment.ts";
 
 /** The most uncompressed log in one merged segment, which bounds the memory of a merge. */
 export const MERGED_BYTES = 2 * 1024 * 1024;
-/** At the end of the log, this many small segments gather before a merge. */
+/** The archive's newest log segments are merged only once there are this many, unless they overlap. */
 const MIN_PARTS = 32;
 
 /** Contiguous log segments after the same full backup, sorted by first slot. They are the parts of one merge. */
 interface Batch {
   readonly backupSlot: number;
   readonly parts: ArchiveFile[];
-  /** The first part that reaches the last slot. */
+  /** The segment that reaches the batch's highest slot; the first one, if several do. */
   end: ArchiveFile;
   logBytes: number;
 }
@@ -31,8 +31,8 @@ export async function mergeSegments(store: BackupStore, timeline: Timeline): Pro
   const batches = batchesOf(timeline);
   for (const batch of batches) {
     const parts = batch === batches.at(-1) ? dueAtEnd(batch.parts) : batch.parts;
-    // Finish an earlier merge before starting a new one. Otherwise an archiver without the permission to delete would
-    // add another merged copy each time.
+    // If an earlier merge left a segment that covers its neighbour, reuse it instead of merging again. Otherwise an
+    // archiver without the permission to delete would add another merged copy each time.
     const wider = parts.find((part, at) => coversMore(part, parts[at + 1] ?? part));
     const whole = wider ?? (await addMerged(store, { ...batch, parts }));
     if (whole === null || timeline.corruption.has(whole.name)) continue;

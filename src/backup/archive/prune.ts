@@ -8,7 +8,7 @@ export interface Retention {
   readonly retentionMs: number;
   /** The archiver's time, in milliseconds since 1970. */
   readonly nowMs: number;
-  /** Asks for the leader's time. That costs an entry in the log. */
+  /** Fetches the time on the clock of the cluster's leader. Each call adds an entry to the replicated log. */
   leaderMs(): Promise<number>;
 }
 

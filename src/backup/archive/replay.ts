@@ -13,7 +13,7 @@ import { byBeginning, idOf, isBackup, isSegment, type ArchiveFile, requireOwnNam
 import { commandsOf, prefetch } from "./log-segment.ts";
 
 const RECLAIM_STEPS = 1_024;
-/** How many full backups a restore tries, from the newest on. */
+/** How many full backups a restore tries as the starting point of its replay, newest first. */
 const MAX_BASES = 2;
 
 /**

@@ -10,11 +10,11 @@ import { defaultFetch } from "../../security/credentials/authenticated-fetch.ts"
 import type { Position } from "../../store/position.ts";
 
 /**
- * If a member has not answered after this long, the next one is asked too. So a frozen member costs only one of the
- * five seconds within which a write must be archived.
+ * If a member has not answered a read of the log after this long, the archiver asks the next member too. A frozen
+ * member thus uses only one of the five seconds within which a write must be archived.
  */
 const PATIENCE_MS = 1_000;
-/** A call fails if the member sends nothing for this long. Asking the next member does not wait for that. */
+/** Idle timeouts: a download of the log or of a backup fails if the member sends nothing for this long. */
 const SILENCE_MS = { log: 5_000, backup: 30_000 };
 /** Even a single endpoint is tried this often, because a load balancer may lead to another member each time. */
 const MIN_ATTEMPTS = 3;

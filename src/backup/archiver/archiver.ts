@@ -128,7 +128,8 @@ export class Archiver {
     while ((await this.copy()) === "behind" || this.#writer === null);
     const writer = this.#writer;
     await writer.flush(this.#options.store);
-    // Inspect once more: if somebody has just moved the archive, no later inspection would notice.
+    // List the archive once more before exiting, to notice if somebody has just moved it and it needs a new full
+    // backup.
     await this.#inspect(writer);
     if (writer.backup === null) await saving;
     if (writer !== this.#writer) return this.#finish(saving);
@@ -177,8 +178,8 @@ export class Archiver {
   }
 
   /**
-   * Finds where the archive ends. Stores the first segment at once, so that it need not wait for the first inspection,
-   * which lists every directory.
+   * Opens the writer at the end of the archive. Stores the first log segment at once rather than after `#inspect`,
+   * which has to list every directory.
    */
   async #open(): Promise<"behind"> {
     const { members, archive, store, say } = this.#options;
@@ -207,8 +208,9 @@ export class Archiver {
   async #close(writer: TimelineWriter, { cluster }: LogPage): Promise<"behind"> {
     if (cluster !== writer.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
-    // Store the buffered entries only if they are due; a few lease renewals alone are dropped. Another archiver may
-    // have stored different entries for these slots, and only writes are worth the risk of contradicting it.
+    // Before leaving the timeline, upload the buffered entries, unless they are only a few lease renewals. Another
+    // archiver may have stored different entries for these slots, and only writes are worth the risk of contradicting
+    // it.
     if (writer.isDue) await writer.flush(this.#options.store);
     this.#writer = null;
     return "behind";
@@ -298,7 +300,7 @@ export class Archiver {
     const lasting = REPORTED.map((task) => this.#failures.get(task)).find(
       (failure) => failure !== undefined && atMs - failure.sinceMs >= LASTING_MS,
     );
-    // A restarted archiver must not clear the error that it last reported before it has inspected the archive.
+    // Clear the reported error only after inspecting the archive, so that a restart of the archiver hides no problem.
     const verdict = this.#inspection?.writer === this.#writer && { ...this.#inspection.verdict, error: "" };
     const report = { name, ...this.#writer?.progress, ...verdict, ...(lasting && { error: reportable(lasting.text) }) };
     const text = JSON.stringify([this.#cluster, report]);

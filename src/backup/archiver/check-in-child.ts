@@ -6,7 +6,7 @@ import type { CheckedBackup } from "../restore/verify-backup.ts";
 
 const MAIN = join(import.meta.dirname, `check-main${extname(import.meta.filename)}`);
 
-/** The archiver's own share of the memory. The check may use the rest of a container's limit. */
+/** The memory reserved for the archiver. The child process that checks a backup may use the rest of the container's. */
 export const ARCHIVER_BYTES = 150 * 1024 * 1024;
 
 export type Outcome = CheckedBackup | { readonly code: ErrorCode; readonly message: string };

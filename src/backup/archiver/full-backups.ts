@@ -19,7 +19,10 @@ import { makeScratch, removeScratch } from "./scratch-directory.ts";
  * `backups` times the size of the last one.
  */
 const MAX_LOG = { bytes: 1024 * 1024 * 1024, backups: 2, ms: 24 * 3_600_000 };
-/** The back-off between full backups. A slow archive gets one gap after another, and each gap needs a full backup. */
+/**
+ * The back-off between full backups. An archiver that cannot keep up misses part of the log again and again, and needs
+ * a new full backup each time.
+ */
 const SPACING = { firstMs: 1_000, mostMs: 5 * 60_000 };
 /**
  * The back-off after a failed full backup. It is longer for a large one, so that retries take about 2 MB a second from
@@ -29,7 +32,7 @@ const RETRY = { firstMs: 1_000, mostMs: 30_000 };
 const RETRY_BYTES_PER_MS = 2_000;
 
 export interface ArchiveOptions {
-  /** A directory or an s3:// URL, and its store. */
+  /** The archive's location: a directory or an s3:// URL. */
   readonly archive: string;
   readonly store: BackupStore;
   /** The archive's name in reports to the cluster. */

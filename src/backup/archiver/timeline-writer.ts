@@ -8,7 +8,7 @@ import { addSegment } from "../archive/log-segment.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { continues, type ArchiverClient } from "./archiver-client.ts";
 
-/** The archiver reads no further page while this much waits for the archive. */
+/** The archiver stops reading the cluster's log while this many bytes of entries wait to be uploaded. */
 const FULL_BYTES = 16 * 1024 * 1024;
 /**
  * Entries that change no key, such as lease renewals, are uploaded with the next write, or once they have this size.
@@ -79,8 +79,8 @@ export class TimelineWriter {
   /** The position at the end of the last stored log segment. */
   stored: Position;
   /**
-   * The full backup with which the timeline became restorable. It counts as progress even while the stored log is
-   * behind it; later backups do not.
+   * The full backup that made this timeline restorable. `progress` reports its position until the stored log segments
+   * pass it.
    */
   #base: ArchiveFile | undefined;
   #page: Omit<LogPage, "entries">;
@@ -89,14 +89,14 @@ export class TimelineWriter {
   /** Lower bounds for the time of the oldest write that is not yet read, and of the oldest that is not yet stored. */
   readonly #sinceMs = { read: 0, stored: 0 };
   /**
-   * The last slot that the archive was known to be able to restore. It is `archivedSlot` while `#isConfirmed` is false.
+   * The last slot known to be restorable. `archivedSlot` falls back on it until a listing confirms the newer segments.
    */
   #earlierSlot: number;
   /** Whether a listing of the whole archive has shown an unbroken log from `backup` to the timeline's end. */
   #isConfirmed = false;
   /**
-   * Whether the cluster's watermark for this archive must be reset, for example because files were lost. A mere gap
-   * leaves it valid.
+   * Whether to tell the cluster that nothing is archived, which resets its watermark, for example because files were
+   * lost. A mere gap in the archived log needs no reset.
    */
   #disowned: boolean;
 

@@ -1,5 +1,5 @@
-// An export has one JSON document on each line: one for each key, and then the end. Only the end shows that the file is
-// complete.
+// The format of `synod kv export`: one line of JSON for each key, and a final line with the number of keys. Without
+// that final line, the file is truncated.
 import { isUtf8 } from "node:buffer";
 import { keyOf, valueOf } from "../../api/bytes.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
@@ -21,7 +21,7 @@ export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
 export interface End {
   readonly exportedKeys: number;
   readonly revision: number;
-  /** Only in the values that a revert has replaced: the id of the cluster that had them. */
+  /** The id of the cluster that the keys came from. Set only in the files for `synod kv revert --undo`. */
   readonly cluster?: string | undefined;
 }
 
@@ -80,7 +80,7 @@ function parseLine<T>(line: Buffer, number: number, check: (line: object) => T):
     const document = anyObject(parseJson(line), "line");
     return "exportedKeys" in document ? endCheck(document, "line") : check(document);
   } catch (error) {
-    // The parser sees each line alone, so its own line number would mislead.
+    // Remove the JSON parser's line number. It is always 1, because each line is parsed separately.
     const reason = (error as Error).message.replace("at line 1, column", "at column");
     throw badRequest(`Line ${number} of the export is invalid. ${reason}`);
   }

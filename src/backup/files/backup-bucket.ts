@@ -147,7 +147,10 @@ export class BackupBucket implements BackupStore {
   }
 }
 
-/** The files in the directory `SYNOD_BUCKET_CREDENTIALS`. A missing one is empty, and the usual settings apply. */
+/**
+ * Reads the S3 key id, secret key and CA from the directory `SYNOD_BUCKET_CREDENTIALS`. A missing file gives "", so
+ * that the usual AWS settings apply.
+ */
 function readCredentials(): string[] {
   const directory = process.env["SYNOD_BUCKET_CREDENTIALS"];
   if (!directory) return [];

@@ -8,7 +8,10 @@ import { reading, writeParts, writing, clientFiles } from "./local-files.ts";
 
 /** Matches a backup that is not complete or not checked yet. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
-/** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
+/**
+ * A temporary backup file is deleted once it has been unchanged for this long. It must be abandoned by then, because a
+ * member aborts a backup after ten minutes.
+ */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
 const MAX_LOOKS = 10;
 const READ_BYTES = 1024 * 1024;

@@ -26,7 +26,7 @@ export interface ReadBackup {
   readonly digest: string;
   /** The highest revision of any cluster in the archive. A new cluster must begin above it. */
   readonly highestRevision?: number;
-  /** For a point of an archive: the `cluster` of a `Point` that chooses the same timeline again. */
+  /** If the state came from an archive: the id of its timeline, as `--cluster` takes it. */
   readonly timeline?: string;
   /** For a point of an archive: what a new cluster records in its origin. */
   readonly archive?: SeenArchive | undefined;
@@ -130,7 +130,7 @@ export class BackupReader {
   }
 }
 
-/** The facts, and the offset at which the state begins. Null if `head` does not have the first two lines yet. */
+/** Parses a backup's two header lines, and finds the offset of the state after them. Null if they are incomplete. */
 function parseHead(head: Buffer): { readonly facts: BackupFacts; readonly end: number } | null {
   const begins = head.subarray(0, MAX_FIRST_LINE_BYTES).toString("latin1");
   if (UNFINISHED_FIRST_LINE.test(begins) || FIRST_LINE.startsWith(begins)) return null;

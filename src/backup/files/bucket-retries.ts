@@ -13,7 +13,7 @@ export interface BucketLimits {
 
 export const BUCKET_LIMITS: BucketLimits = { attempts: 4, backOffMs: 500, idleMs: 30_000 };
 
-/** Request timeout, a concurrent conditional write, and too many requests. */
+/** The 4xx statuses that are retried: request timeout, a concurrent conditional write, and too many requests. */
 const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([408, 409, 429]);
 const MAX_REASON_CHARS = 300;
 

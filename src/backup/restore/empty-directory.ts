@@ -52,7 +52,7 @@ async function listFiles(fileSystem: FileSystem, directory: string): Promise<str
   const paths: string[] = [];
   for (const name of await fileSystem.list(directory)) {
     const path = join(directory, name);
-    // Ignore this name only if it is a file. A subdirectory of the same name holds etcd's data.
+    // Skip the file "member", which only keeps etcd from starting here. A directory of that name is etcd's data.
     if (name === NO_ETCD_FILE && (await fileSystem.readFile(path).catch(() => null)) !== null) continue;
     if (name === WAL_DIRECTORY || name === SNAPSHOT_DIRECTORY)
       for (const file of await fileSystem.list(path)) paths.push(join(name, file));
@@ -67,7 +67,7 @@ async function hasData(fileSystem: FileSystem, directory: string, paths: readonl
   if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), CLUSTER_ID_MISMATCH_FILE, SNAPSHOT_DIRECTORY].some(has))
     return true;
   if (!has(WAL_DIRECTORY)) return false;
-  // The bootstrap record may merely be lost, so also look for data in the progress file and the WAL.
+  // A directory without a bootstrap record may have lost only that, so also look for data in the progress file and WAL.
   const owner = await readIdentity(fileSystem, directory);
   if (owner === null || typeof (await readProgress(fileSystem, directory))?.cluster === "string") return true;
   const wal = { fileSystem, directory: join(directory, WAL_DIRECTORY), memberId: owner.identity.id };

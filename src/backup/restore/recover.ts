@@ -49,8 +49,8 @@ export interface RecoverOptions extends NewClusterOptions {
   /** All members of the new cluster, with this one. It replaces `address`. */
   readonly peers?: readonly Peer[] | undefined;
   /**
-   * Asks the user before anything is changed; false cancels. An archive as the result means yes, and that the user has
-   * compared that archive with the directory.
+   * Asks the user before anything is changed; false cancels. It may return a `SeenArchive` instead of true, if the user
+   * has compared that archive with the data directory.
    */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean | SeenArchive>;
 }

@@ -10,7 +10,7 @@ import { requireEmptyDirectory, locked } from "./empty-directory.ts";
 const KEPT_PATTERN = /^replaced-\d{14}$/;
 
 export interface Replacement {
-  /** "build" only prepares the new directory, beside the old one. */
+  /** "build" only prepares the new data directory beside the old one. "write" also puts it in the old one's place. */
   readonly step: "build" | "write";
   /** The data directory. Its parent must belong to synod too. */
   readonly data: string;
@@ -48,7 +48,8 @@ export async function replaceDirectory(
           await fileSystem.rename(partial, next);
         }
         if (step === "build") return;
-        // Only a few old directories are kept, so an empty one is deleted rather than displace one with data.
+        // Delete the old data directory if it is empty. Only a few old directories are kept, so setting an empty one
+        // aside could displace one with data.
         const isEmpty = await requireEmptyDirectory(fileSystem, data).then(
           () => true,
           () => false,

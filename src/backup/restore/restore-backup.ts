@@ -54,8 +54,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<NewIds | n
 }
 
 /**
- * The note by which members check that they expect the same restore. It is equal on all machines that were given the
- * same backup and peers.
+ * Builds the restore note: the peers, and a hash of them and the backup. Members compare the hash to check that they
+ * were all given the same restore.
  */
 function noteOf({
   backup: { digest, state },

@@ -26,7 +26,7 @@ export interface NewMember {
 export interface RestoreOptions extends NewMember {
   readonly point: PointFlags;
   readonly allowEmpty?: boolean | undefined;
-  /** Takes the backup's access rules, if it has any. */
+  /** Called with the backup's access rules, if it has any, before the data is written. */
   readonly keepRules: (rules: NonNullable<BackupFacts["rules"]>) => unknown;
 }
 

@@ -31,8 +31,9 @@ export async function refuseStaleRestore(archive: string, point: Point): Promise
 }
 
 /**
- * Whether `spec.restoreFrom.cluster` can be a deliberate choice of `source`, for example over a drill. The field is a
- * leftover if the user has since replaced that cluster, or if an earlier restore has used its id.
+ * Whether the user may have set `spec.restoreFrom.cluster` to `source` on purpose, for example to ignore a later test
+ * restore. The field counts as stale if the user has since replaced that cluster, or if an earlier restore has used its
+ * id.
  */
 function mayOverrule(catalog: Catalog, source: Timeline): boolean {
   const ancestors = source.facts?.origin.ancestors.map(({ cluster }) => cluster) ?? [];

@@ -103,7 +103,10 @@ async function withMember(
   }
 }
 
-/** Opens a session. That goes through the log like any write, and needs neither an unused key nor a permission. */
+/**
+ * Tests that the restored member can commit, by opening a session. That goes through the log like any write, but needs
+ * neither an unused key nor a permission.
+ */
 function write(member: StoreMember): Promise<Result> {
   return new Promise((resolve, reject) => {
     const command = encodeCommand({ type: "openSession" });

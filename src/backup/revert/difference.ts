@@ -4,7 +4,9 @@ import { isOwnKey } from "../../store/own-keys.ts";
 import type { Keys, KeyState } from "./key-file.ts";
 import type { Kind, Preview } from "./preview.ts";
 
-/** A key as it is, and as it was. A side that did not list the key is null. */
+/**
+ * A key's present state, and its state at the revision to revert to. Each is null if that list of keys lacks the key.
+ */
 interface Sides {
   readonly key: Uint8Array;
   readonly now: KeyState | null;
@@ -57,8 +59,8 @@ function kindOf({ key, now, past }: Sides, scope: Scope): Kind | null {
   const [is, was] = [now?.value, past?.value];
   const isSame = is === undefined || was === undefined ? is === was : Buffer.compare(is, was) === 0;
   if (isSame && now?.leased === past?.leased) return null;
-  // Skip leased keys and synod's own. A lock that came back without its lease would never end, and an older record of a
-  // scheduled job would repeat a tick.
+  // Do not revert leased keys or synod's internal keys. A lock that came back without its lease would never expire, and
+  // an older record of a scheduled job would make the job run again.
   if (now?.leased === true || past?.leased === true || isOwnKey(key)) return "leased";
   if (is === undefined) return "create";
   if (scope.onlyDeleted) return "newer";

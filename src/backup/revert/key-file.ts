@@ -20,7 +20,7 @@ export interface KeyState {
   readonly leased?: boolean;
 }
 
-/** Where keys come from: their revision and, in a file that `--undo` accepts, their cluster. */
+/** The revision at which a list of keys was read. A file for `--undo` also names the cluster. */
 export type Source = Pick<End, "revision" | "cluster">;
 
 /** Yields keys in ascending order, and then returns their source. */
@@ -44,7 +44,7 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
       part = "";
     }
   } finally {
-    // Let the generator clean up, because it may have started a Kubernetes job.
+    // Close `keys` even after an error, so that it can clean up a Kubernetes job that it started to read an archive.
     await keys.return({ revision: 0 });
   }
 }

@@ -54,7 +54,7 @@ export class Preview {
   }
 }
 
-/** Two long values often begin alike, so this shows the place where they part. */
+/** Shortens a key's two values for the preview. Long values often begin alike, so it shows where they first differ. */
 function excerpts(values: readonly Uint8Array[]): string[] {
   const texts = values.map((value) => Buffer.from(value).toString());
   const [first = "", second = ""] = texts;

@@ -11,7 +11,7 @@ export class RevertDirectory implements AsyncDisposable {
    * revision to be compacted.
    */
   readonly past: string;
-  /** The keys that the revert would replace. */
+  /** The path of the temporary file with the present values of the keys that the revert would replace. */
   readonly preview: string;
   readonly #path: string;
 
@@ -42,8 +42,8 @@ export class RevertDirectory implements AsyncDisposable {
   }
 
   /**
-   * Keeps the preview as the file for `--undo`. It may overwrite that of a run with the same `revision`, because no
-   * write lies between the two.
+   * Keeps the preview file for `--undo`, and returns its new path. Overwriting an earlier run's file of the same
+   * `revision` loses nothing, because no key has changed since.
    */
   async keepPreview(revision: number): Promise<string> {
     const path = join(this.#path, `replaced-${revision}.jsonl`);

@@ -7,15 +7,15 @@ import { sideBySide } from "./difference.ts";
 import { type KeyState, readKeys } from "./key-file.ts";
 
 /**
- * Writes that free space come first, so if the result fits into the quota, every step does. A full cluster still
- * accepts deletes.
+ * The order of a revert's writes. Those that free space come first, so if the result fits into the storage quota, every
+ * step does. A full cluster still accepts deletes.
  */
 const PASSES = ["delete", "shrink", "grow"] as const;
 
 export interface RevertFiles {
-  /** The keys as they were. */
+  /** The path of the file with the keys at the revision to revert to. */
   readonly past: string;
-  /** The keys to write, as the preview found them. */
+  /** The path of the file with the keys to overwrite, in the state in which the preview found them. */
   readonly replaced: string;
 }
 

@@ -1,7 +1,7 @@
 import { fetchWithoutCredentials } from "../../security/credentials/authenticated-fetch.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
-/** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */
+/** The timeout of one health check, as a fraction of the lease's TTL. Two checks can fail before the lease expires. */
 const TIMEOUT = 1 / 6;
 
 /** Returns a function that requests the URL and resolves to true if the response has a 2xx status. */

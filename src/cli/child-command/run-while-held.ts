@@ -7,8 +7,8 @@ import { findTerminal } from "./terminal.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. That is halfway
- * between two moments: when `KeptLease` reports the loss, and when another process can take the lock.
+ * The watchdog kills the child command when this fraction of the lock's TTL has passed since the last renewal was sent.
+ * That is halfway between `KeptLease` reporting the loss and another process being able to take the lock.
  */
 const KILL_AFTER = 0.925;
 const END_WITHIN = 1 / 2;
@@ -53,7 +53,7 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[]): 
 
 async function exited(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {
   const code = await group.exitCode;
-  // If this process was suspended, the watchdog may have killed the command in the meantime.
+  // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the command.
   const outcome = (await isConfirmed(lock)) ? code : null;
   await group.end(LEFT_BEHIND_MS);
   return outcome;

@@ -15,11 +15,11 @@ export interface Terminal {
 }
 
 /**
- * A shell function, because the watchdog needs it when synod is dead. It prints the living processes of a command:
- * $group, those of $session that are in $pids or have $runId, and all their descendants.
+ * A shell function that prints the pids of a child command: $group, the processes of $session that are in $pids or have
+ * $runId, and all their descendants. It is in shell because the watchdog needs it when synod is dead.
  *
- * The name of a program can imitate a line of /proc/PID/stat. So the pid comes from the file's name, and the last line
- * counts.
+ * A program's name can imitate a line of /proc/PID/stat. So the pid is taken from the file's path, and only the file's
+ * last line counts.
  */
 export const FIND_PROCESSES = String.raw`
 find_processes() {

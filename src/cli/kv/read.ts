@@ -42,7 +42,7 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
     else if (!(await writeOutput(items.map(format).join("")))) return;
   }
   if (format === undefined) {
-    // string-width is slow to load, and `synod kv put` imports this file too.
+    // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
     const { formatTable } = await import("../table.ts");
     process.stdout.write(formatTable(["KEY", "REVISION", "VERSION", "BYTES"], rows));
   }

@@ -95,14 +95,17 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
 }
 
 function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFlags, command: Command): void {
-  // An unset shell variable gives an empty prefix, which must not revert all keys by accident.
+  // Require --all-keys with an empty prefix, so that an unset shell variable cannot revert all keys by accident.
   if ((prefix === "") !== (allKeys === true))
     command.error('error: to revert every key, give both the empty prefix "" and --all-keys');
   if ((revision ?? time ?? undo) === undefined)
     command.error("error: give --revision or --time. `synod kv history PREFIX` finds the revision of a mistake");
 }
 
-/** A pasted `--undo` must not reach another cluster by mistake, for example through a different SYNOD_ENDPOINT. */
+/**
+ * Throws unless the file for `--undo` comes from a revert of this cluster, or of the one in --cluster. A pasted command
+ * could otherwise change the wrong cluster, for example through a different SYNOD_ENDPOINT.
+ */
 function requireUndoFile(file: string, { cluster: source }: Source, target: string, flags: RevertFlags): void {
   if (source === undefined)
     throw badRequest(`${file} has no values that a revert has replaced. For an export, use \`synod kv import\`.`);

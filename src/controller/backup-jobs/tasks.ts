@@ -94,7 +94,7 @@ export function runTask(task: Task, narrator: Narrator): Promise<object | void> 
 async function restore(task: Task & { readonly step: "restore" }, narrator: Narrator): Promise<RestoreReport> {
   if (task.location.endsWith(".db")) return restoreSnapshot(task.location, task, narrator).then(() => ({}));
   const reportOf = (rules: BackupFacts["rules"]): RestoreReport => (task.withRules && rules ? { rules } : {});
-  // Throws if the access rules do not fit into the report. That must stop the restore while the directory is empty.
+  // Check that the access rules fit into the job's report, so that the restore fails before it writes any data.
   const keepRules = (rules: BackupFacts["rules"]): string => packMessage(reportOf(rules));
   return reportOf((await restoreMember(task.location, { ...task, keepRules }, narrator))?.facts.rules);
 }

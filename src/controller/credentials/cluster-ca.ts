@@ -14,7 +14,10 @@ const OVERLAP_MS = 30 * DAY_MS;
 /** A CA is replaced this long before it expires. */
 const REPLACE_BEFORE_MS = 365 * DAY_MS;
 const RENEW_AFTER_MS = 30 * DAY_MS;
-/** All running members are assumed to have loaded a certificate of this age. That includes an hour of backdating. */
+/**
+ * The age at which all running members are assumed to have loaded a new certificate. It includes the hour by which
+ * certificates are backdated.
+ */
 const LOADED_AFTER_MS = 2 * 3_600_000;
 const MAX_PREVIOUS = 8;
 

@@ -79,7 +79,9 @@ export async function prepareCredentials(
   return { observed, keyFiles, writes, connect: issued === null || writes.length > 0 ? null : issued.connect };
 }
 
-/** Stops at the first failure, because each write relies on those before it. */
+/**
+ * Writes the outdated Secrets and ConfigMaps in order. Stops at a failure, because each write relies on earlier ones.
+ */
 export async function writeCredentials(
   client: KubeClient,
   { writes }: Credentials,

@@ -74,7 +74,7 @@ function keep(pair: CertifiedKey | null, isGood: (certificate: X509Certificate) 
   return pair !== null && isGood(new X509Certificate(pair.cert)) ? pair : null;
 }
 
-/** An IPv6 address has several notations, so it cannot be compared as text. */
+/** Whether a certificate has exactly these names. IP addresses need `checkIP`, because IPv6 has several notations. */
 function hasNames(certificate: X509Certificate, names: readonly string[]): boolean {
   const listed = (certificate.subjectAltName ?? "").split(", ");
   const has = (name: string): boolean =>

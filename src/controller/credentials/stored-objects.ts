@@ -22,7 +22,7 @@ export interface StoredCredentials {
   readonly ca: Stored;
   readonly connect: Stored;
   readonly key: Stored;
-  /** Keyed by client name. */
+  /** The certificate Secret of each etcd client, with the client's name. */
   readonly etcdClients: readonly (readonly [string, Stored])[];
   /** The Secret in `security.tlsSecret`. Empty if there is none. */
   readonly external: Files;

@@ -20,7 +20,7 @@ export class TokenIssuer {
     this.#clock = clock;
   }
 
-  /** Null if the API server does not provide them. */
+  /** The API server's token issuer and signing keys, cached for `CACHE_MS`. Null if it does not provide them. */
   keys(): Promise<IssuerKeys | null> {
     const atMs = this.#clock.nowMs();
     if (this.#latest === null || atMs - this.#latest.atMs >= CACHE_MS) this.#latest = { atMs, keys: this.#read() };

@@ -150,7 +150,7 @@ export class KubeClient {
     throw new KubeError("invalid", `${what}: the list is too large.`);
   }
 
-  /** Null if the page is too large. */
+  /** Fetches one page of a list. Returns null if it exceeds `MAX_LIST_BYTES`. */
   async #page(place: Place, query: NonNullable<Exchange["query"]>): Promise<Buffer | null> {
     const path = pathOf(place);
     const what = `GET ${path}`;
@@ -278,7 +278,7 @@ export class KubeClient {
       request.setSignal(signal);
       return await this.#http.send(request).toPromise();
     } catch (error) {
-      // The TLS credentials may have expired; the next request creates a new connection pool.
+      // Drop the connection pool, because its TLS credentials may have expired. The next request creates a new one.
       this.#dispatcher = undefined;
       throw unansweredError(what, error);
     }
@@ -295,7 +295,9 @@ export class KubeClient {
   }
 }
 
-/** Pages shrink while their objects are huge, and grow again afterward. */
+/**
+ * How many objects to request in a list's next page: a tenth after an oversized page (null), more after a small one.
+ */
 function nextLimit(limit: number, page: Buffer | null): number {
   if (page === null) return Math.ceil(limit / 10);
   return page.length < MAX_LIST_BYTES / 2 ? Math.min(2 * limit, PAGE_OBJECTS) : limit;

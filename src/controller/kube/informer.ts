@@ -86,7 +86,7 @@ export class Informer<Kept> {
     }
   }
 
-  /** Returns false after a failure, once the back-off has passed. */
+  /** Runs a list or a watch, and returns whether it succeeded. After a failure, it first waits out the back-off. */
   async #attempt(what: () => Promise<void>): Promise<boolean> {
     const { clock, onError } = this.#options;
     try {
@@ -94,8 +94,7 @@ export class Informer<Kept> {
       return true;
     } catch (error) {
       if (this.#stop.signal.aborted) return false;
-      // The version is too old for a watch, so the next step is a new list. This is normal and not reported as an
-      // error.
+      // "gone" means that our resource version is too old to watch from. That is normal: clear it to force a new list.
       if (isOutcome(error, "gone")) this.#version = "";
       else onError(error);
       this.#failures += 1;

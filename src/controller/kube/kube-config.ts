@@ -16,13 +16,13 @@ const ANY_ANCHOR = { allowPartialTrustChain: true };
 class AnchoredKubeConfig extends KubeConfig {
   override createDispatcherOptions(...given: Parameters<KubeConfig["createDispatcherOptions"]>): DispatcherOptions {
     const options = super.createDispatcherOptions(...given);
-    // Without an agent, the library would use the global one, which can go through a proxy.
+    // Always give the Kubernetes library an HTTP agent, because the global one can go through a proxy.
     if (options.type === "none") return { type: "agent", connect: { ...ANY_ANCHOR } };
     Object.assign(options.type === "agent" ? options.connect : options.requestTls, ANY_ANCHOR);
     return options;
   }
 
-  /** Applies the same trust to port forwarding, which does not use the dispatcher. */
+  /** Trusts an intermediate CA for port forwarding too, which does not use `createDispatcherOptions`. */
   override applyToHTTPSOptions(options: Parameters<KubeConfig["applyToHTTPSOptions"]>[0]): Promise<void> {
     return super.applyToHTTPSOptions(Object.assign(options, ANY_ANCHOR));
   }
@@ -41,7 +41,7 @@ export async function connectionFromEnvironment(context?: string): Promise<Conne
   } catch (error) {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the kubeconfig: ${(error as Error).message}`);
   }
-  // Without a kubeconfig, the library makes up this context.
+  // Detect a missing kubeconfig by the placeholder context that the Kubernetes library makes up in that case.
   if (config.getCurrentContext() === "loaded-context" && config.getCurrentCluster()?.server === "http://localhost:8080")
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",

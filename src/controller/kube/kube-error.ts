@@ -55,7 +55,7 @@ export function answeredError(what: string, status: number, body: string, secret
     secret || message === null
       ? `HTTP ${status}${reason === null ? "" : ` ${reason}`}`
       : message.slice(0, MAX_MESSAGE_CHARS);
-  // The server reports a patch with an outdated uid as an invalid `metadata.uid` field.
+  // Treat an invalid `metadata.uid` as a conflict, because that is how the API server refuses a patch with an old uid.
   const outcome = fields.includes("metadata.uid") ? "conflict" : outcomeOf(status, reason, message ?? "");
   return new KubeError(outcome, `${what}: ${serverMessage}`, serverMessage);
 }
@@ -75,7 +75,7 @@ export function unansweredError(what: string, error: unknown): KubeError {
 }
 
 function outcomeOf(status: number, reason: string | null, message: string): KubeOutcome {
-  // The API server reports both of these errors with HTTP 500, although a retry does not help.
+  // Recognize these two errors by their message. Their HTTP 500 suggests a retry, which would not help.
   if (message.includes("failed calling webhook")) return "webhookFailed";
   if (message.includes("failed to create typed patch object")) return "invalid";
   switch (status) {

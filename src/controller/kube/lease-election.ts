@@ -53,7 +53,7 @@ export class LeaseElection {
   readonly #options: LeaseElectionOptions;
   readonly #informer: Informer<Lease>;
   #stopped = false;
-  /** Ends the pause before the next check. */
+  /** Aborted to check the Lease at once, for example when its holder has released it. */
   #wake = new AbortController();
   /** The Lease as this process last wrote it. With its version, a renewal takes only one request. */
   #written: Lease | null = null;
@@ -132,8 +132,8 @@ export class LeaseElection {
     }
     const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
     if (lease === null) return this.#take(null);
-    // The Lease still names this process: the response to a renewal was lost, or somebody edited the Lease. Renew it
-    // only if this process wrote it, because an earlier one may have had the same identity.
+    // Renew a Lease that still has our identity, as after a lost response or somebody's edit. But do so only if this
+    // process has written it, because an earlier process may have had the same identity.
     if (holderOf(lease) === identity && this.#written !== null) return this.#take(lease);
     this.#written = null;
     this.#lose();

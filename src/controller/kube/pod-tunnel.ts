@@ -9,7 +9,7 @@ import { backOffMs } from "../../base/time/back-off.ts";
 /** The pause between port-forwards while they fail. All callers share it, so together they cannot flood the server. */
 const BACK_OFF = { firstMs: 50, mostMs: 1_000 };
 
-/** Settles when the port-forward has ended. `left` is aborted when the caller has left. */
+/** Runs one port-forward, and settles when it has ended. `left` is aborted when the local client disconnects. */
 type Forward = (input: Readable, output: Writable, left: AbortSignal) => Promise<void>;
 
 /**
@@ -20,7 +20,7 @@ export class PodTunnel {
   readonly #server = createServer((socket) => this.#accept(socket));
   readonly #forward: Forward;
   readonly #sockets = new Set<Socket>();
-  /** The callers that wait for the pause to end, and what they have sent. */
+  /** The local connections that wait out the back-off after a failed port-forward, each with the bytes it has sent. */
   readonly #waiting = new Map<Socket, Readable>();
   #failures = 0;
   #cancelPause: (() => void) | null = null;

@@ -23,8 +23,8 @@ export function locationIn({ s3 }: BackupPlace, { metadata }: PaxosCluster, path
 }
 
 /**
- * Connects a pod to the archive. `readOnly` applies to the mount, not the claim. A read-only claim would not get the
- * pod's group, and could clash with the archiver's.
+ * The volumes and variables that connect a pod to the archive. `readOnly` is set on the mount only: a read-only claim
+ * would not get the pod's fsGroup, and could clash with the archiver's writable use of it.
  */
 export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean): PodAccess {
   if (s3 !== undefined) return accessToBucket(s3);

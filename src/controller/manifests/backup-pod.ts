@@ -33,8 +33,8 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod, assignsUsers: b
 }
 
 /**
- * An archiver never releases its claim, and ReadWriteOnce allows only one node. So all pods that use a claim prefer the
- * same node. They do not require it, because other volumes allow any node.
+ * The label and affinity that draw all pods with the archive's claim to one node, because the archiver keeps it mounted
+ * and ReadWriteOnce allows only one node. The affinity is only preferred, because other access modes allow any node.
  */
 function sharingOf({ claimName }: BackupPlace): { labels: Record<string, string>; affinity: V1Affinity } | null {
   if (claimName === undefined) return null;

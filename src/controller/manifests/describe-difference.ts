@@ -10,7 +10,7 @@ export function describeDifference({ path, live, desired }: Difference): string 
   return before === null || after === null ? path : `${path} ${before} → ${after}`;
 }
 
-/** Null for objects, lists and missing values. */
+/** A scalar as text for a message, truncated if it is long. Null for objects, lists and missing values. */
 function valueText(value: unknown): string | null {
   if (typeof value === "object" || value === undefined) return null;
   const text = String(value);

@@ -34,7 +34,10 @@ function elementIn(owned: Owned, element: unknown): Owned | undefined {
   return key === undefined ? undefined : (owned[key] as Owned);
 }
 
-/** If the element omits a key field, the field has its default value, which is assumed to match the owned key. */
+/**
+ * Whether a list element matches a key from managedFields, such as `{"port":80,"protocol":"TCP"}`. A field that the
+ * element omits has its default value, which is assumed to match.
+ */
 export function hasKey(element: unknown, key: string): boolean {
   const fields = (element ?? {}) as Readonly<Record<string, unknown>>;
   return Object.entries(JSON.parse(key) as object).every(([field, is]) => (fields[field] ?? is) === is);

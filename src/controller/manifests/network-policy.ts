@@ -16,7 +16,9 @@ import type { Installation } from "../resource/installation.ts";
 /** The label that both the Prometheus operator and Prometheus' own chart put on Prometheus pods. */
 const PROMETHEUS = { [NAME_LABEL]: "prometheus" };
 
-/** Some distributions run their DNS pods on 5353. A policy applies to the pod's port, not the Service's. */
+/**
+ * The DNS ports to allow. Some distributions' DNS pods use 5353, and a policy sees the pod's port, not the Service's.
+ */
 const DNS_PORTS = [53, 5353];
 
 /** An ingress rule as the API server takes it. The client library's type does not fit: it calls `from` `_from`. */
@@ -84,16 +86,20 @@ function egressToMembers({ metadata }: PaxosCluster): V1NetworkPolicyEgressRule[
       to: [{ podSelector: { matchLabels: memberLabels(metadata.name) } }],
       ports: [{ protocol: "TCP", port: MEMBER_PORT }],
     },
-    // No peer is given, because a node-local DNS cache runs outside the pod network.
+    // Allow DNS to any destination, because a node-local DNS cache runs outside the pod network.
     { ports: DNS_PORTS.flatMap((port) => ["UDP", "TCP"].map((protocol) => ({ protocol, port }))) },
   ];
 }
 
-/** An empty list creates no rule, because a rule without peers would allow everybody. */
+/**
+ * The ingress rules for clients and monitoring. An empty list of sources gets no rule, because a rule without sources
+ * would allow everybody.
+ */
 function clientsAndMonitoring(cluster: PaxosCluster, prometheus: readonly V1NetworkPolicyPeer[]): IngressRule[] {
   const { networkPolicy, security, etcd, service } = cluster.spec;
   const { clients, monitoring = prometheus } = networkPolicy ?? {};
-  // Outside clients arrive with their own address, a node's or the load balancer's. No peer matches all of these.
+  // Allow any source if the Service is exposed outside Kubernetes. Clients then arrive with their own address, a node's
+  // or the load balancer's, and no selector matches all of these.
   if (clients === undefined && (service?.type ?? "ClusterIP") !== "ClusterIP")
     return [toMembers([]), ...(etcd === undefined ? [] : [toMembers([], ETCD_PORT)])];
   // Also admit the cluster's own namespace for anonymous clients, which no access rule names, and for etcd clients,

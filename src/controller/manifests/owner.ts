@@ -33,8 +33,8 @@ export function ownedMetadata(cluster: PaxosCluster, name: string): V1ObjectMeta
 export type Belonging = "ours" | "deleted" | "other";
 
 /**
- * An object without an owner belongs to the cluster only if it has the cluster's labels, which is the case after a
- * deletion that orphaned it.
+ * Decides whether an existing object is this cluster's, by its owner reference. Without one, as after a deletion that
+ * orphaned it, the object must have the cluster's labels.
  */
 export function belonging({ metadata }: PaxosCluster, object: KubernetesObject): Belonging {
   const owner = controllerOf(object);

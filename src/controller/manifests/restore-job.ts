@@ -7,7 +7,7 @@ import { DATA_DIR } from "./member-container.ts";
 import { dataClaim } from "./stateful-set.ts";
 import { argsOf, pointIn, taskJob } from "./task-job.ts";
 
-/** The controller deletes the job when the cluster has started. Otherwise Kubernetes does, after this time. */
+/** The TTL of a finished restore job. Normally the controller deletes the job earlier, once the cluster has started. */
 const KEEP_SECONDS = 86_400;
 /** The restore job's `backoffLimit`. The kubelet waits up to five minutes between attempts, so this lasts for days. */
 const ATTEMPTS = 1_000;

@@ -26,7 +26,7 @@ export interface Given {
   readonly archives?: boolean;
   /** Overrides the volume claim templates. */
   readonly claims?: V1PersistentVolumeClaim[] | undefined;
-  /** The platform chooses the user and the group of the pods. */
+  /** Whether the platform assigns the pods' user and group ids, as OpenShift does. */
   readonly assignsUsers?: boolean;
   readonly installation?: Installation | undefined;
 }
@@ -106,7 +106,7 @@ function keyVolume({ metadata, spec }: PaxosCluster): V1Volume {
   return { name: KEY_VOLUME, projected: { sources, defaultMode: KEY_MODE } };
 }
 
-/** The claim template is immutable, so the controller recreates the StatefulSet when it changes. */
+/** The claim template for a member's data volume. It is immutable, so a change recreates the StatefulSet. */
 export function dataClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
   const { metadata, spec } = cluster;
   const given = claimMetadata(cluster);

@@ -56,13 +56,12 @@ const IDLE_MS = 40_000;
 /** The most event streams, at one per member pod. Enough for 250 clusters of 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
 /**
- * Keeps one namespace from using all streams. A cluster without streams still gets its leader published by the next
- * pass.
+ * Keeps one namespace from using all event streams. Beyond it, a new leader is only seen by the next reconcile pass.
  */
 const MAX_STREAMS_PER_NAMESPACE = 300;
 /** Limits the rate at which a stream is read, because a pod can run any image and must not keep the controller busy. */
 const BYTES_PER_MILLISECOND = 500;
-/** A replica keeps this many elections of each pod, and reports them when it gets the Lease. */
+/** How many elections a standby controller remembers for each pod, to report them once it holds the Lease. */
 const MAX_ELECTIONS = 8;
 
 /** Follows the event stream of every member pod, and reconnects after each restart or connection failure. */
@@ -152,7 +151,7 @@ export class EventStreams {
       onEvent: (event) => this.#receive(stream, event),
     });
     if (opened) this.#open -= 1;
-    // Drop the last report: while the stream is disconnected, a leader change would go unnoticed.
+    // Forget which leader this member reported, because a change would go unnoticed while the stream is disconnected.
     stream.info = null;
     stream.replaying = true;
     return opened;

@@ -42,7 +42,7 @@ export type Action =
       readonly name: string;
       readonly uid: string;
     }
-  /** `rotatedAt` is stored with the Secret, so that each rotation request is carried out once. */
+  /** Creates the Secret with the cluster key. It stores `rotatedAt`, so that each requested rotation happens once. */
   | { readonly type: "createKey"; readonly rotatedAt: string | null }
   /** Creates a new current key. The old one, if known, stays valid as the previous key. */
   | { readonly type: "rotateKey"; readonly rotatedAt: string }
@@ -60,7 +60,7 @@ export type Action =
    * existing cluster, or null for a new one.
    */
   | { readonly type: "createBootstrap"; readonly cluster: string | null; readonly members: ObservedBootstrap["voters"] }
-  /** Deletes the record of a cluster that is gone. Must be refused if a fresh list shows a claim or a StatefulSet. */
+  /** Deletes the bootstrap record of a cluster that is gone. Refused if a fresh list shows a claim or a StatefulSet. */
   | { readonly type: "deleteBootstrap"; readonly uid: string }
   /** Sends the bootstrap record to the member in a pod. */
   | { readonly type: "bootstrap"; readonly ordinal: number; readonly memberId: string }
@@ -72,7 +72,7 @@ export type Action =
   | ({ readonly type: "changeAddress"; readonly address: string; readonly configuration: number } & MemberInPod)
   | { readonly type: "promote"; readonly id: string; readonly replaces: string | null; readonly configuration: number }
   | { readonly type: "removeMember"; readonly id: string; readonly name: string; readonly configuration: number }
-  /** `to` is the id of a voter. */
+  /** Hands leadership to the voter whose member id is `to`. */
   | { readonly type: "transferLeadership"; readonly to: string }
   /** Tells the members to stop expecting an archiver, which ends the alert about unarchived writes. */
   | { readonly type: "forgetArchive" }
@@ -84,8 +84,8 @@ export type Action =
   | ({ readonly type: "resetMember" } & MemberInPod)
   | { readonly type: "deletePod"; readonly name: string; readonly uid: string }
   /**
-   * Must be refused if a fresh read shows a pod that uses the claim, or a StatefulSet that needs it: the plan may be
-   * outdated.
+   * Deletes an unused volume claim. The plan may be outdated, so this is refused if a fresh read shows a pod that uses
+   * the claim, or a StatefulSet that needs it.
    */
   | { readonly type: "deleteClaim"; readonly name: string; readonly uid: string }
   /** Deletes the claim of a member whose node is gone. Refused if a fresh read shows the node, or a scheduled pod. */
@@ -98,7 +98,7 @@ export type Action =
   | { readonly type: "touchStatefulSet"; readonly at: string }
   /** Makes Kubernetes schedule the pod that uses the claim; `at` is the current time (RFC 3339). */
   | { readonly type: "touchClaim"; readonly name: string; readonly at: string }
-  /** `at` is the current time (RFC 3339). */
+  /** Requests a new size for a volume claim; `at` is the current time (RFC 3339). */
   | { readonly type: "resizeClaim"; readonly name: string; readonly size: string; readonly at: string }
   /** Sets or removes the owner reference that makes Kubernetes delete an object together with the PaxosCluster. */
   | ({ readonly type: "own" } & KeptObject)
@@ -112,7 +112,7 @@ export type Action =
 /** The outcome of one pass. */
 export interface Plan {
   readonly actions: readonly Action[];
-  /** Each reason is reported once. It is reported again only if it clears and then recurs. */
+  /** The problems to report as Events. Each reason is reported once, and again only if it clears and then recurs. */
   readonly notices: readonly Notice[];
   /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;

@@ -9,7 +9,10 @@ import { startAfresh } from "./volume-advice.ts";
 const KEPT_DIRECTORIES =
   "Some provisioners keep the directory of a deleted claim, and give it to the next claim of that name.";
 
-/** Says that a new PaxosCluster continues an older cluster, in the pass that first puts its id into the status. */
+/**
+ * The Event that a new PaxosCluster runs on the volumes of an earlier cluster. It is reported only in the pass that
+ * first puts the cluster id into the status.
+ */
 export function adoptedCluster({ observed, clusterId, name }: ClusterState): readonly Notice[] {
   const { cluster, bootstrap, objects } = observed;
   if (clusterId === null || cluster.status?.clusterId !== undefined) return [];
@@ -20,7 +23,7 @@ export function adoptedCluster({ observed, clusterId, name }: ClusterState): rea
   const own = (key: string): V1Job | undefined =>
     controllerOf(objects.get(key) ?? {})?.uid === cluster.metadata.uid ? objects.get(key) : undefined;
   const restored = (own(`Job/${names.restoreJob}`)?.status?.succeeded ?? 0) > 0;
-  // The bootstrap record can be this PaxosCluster's own only if its StatefulSet exists, which is created first.
+  // A bootstrap record without our StatefulSet is an earlier cluster's, because we create the StatefulSet first.
   const bootstrapped = bootstrap !== null && own(`StatefulSet/${names.statefulSet}`) !== undefined;
   if (restored || bootstrapped) return [];
   const message = [

@@ -49,7 +49,10 @@ export function planBootstrap(clusterState: ClusterState): Step | null {
   );
 }
 
-/** The restored volume was lost before the status had its cluster id, or the claims existed before the restore. */
+/**
+ * Reports that all volumes are empty despite `spec.restoreFrom`. Either the restored volume was lost before the status
+ * had its cluster id, or the claims existed before the restore.
+ */
 function restoreLost(cluster: PaxosCluster): Step {
   const message =
     "All volumes are empty, although spec.restoreFrom asks for a backup. The controller restores only before members " +

@@ -65,8 +65,8 @@ function clusterIdOf(observed: Observed, desired: number, members: ReadonlyMap<n
 }
 
 /**
- * Whether the bootstrap record is all that an earlier PaxosCluster of the same name leaves behind. If the status has a
- * cluster id, this PaxosCluster has served that cluster, and missing volumes are a loss.
+ * Whether the bootstrap record is left over from a deleted PaxosCluster of the same name whose volumes are gone. False
+ * if the status has a cluster id: the record is then this PaxosCluster's own, and missing volumes mean lost data.
  */
 export function isRecordLeftOver({ bootstrap, cluster, statefulSet, claims, pods }: Observed): boolean {
   if (bootstrap === null || cluster.status?.clusterId !== undefined) return false;

@@ -31,8 +31,8 @@ export function conditionsOf(clusterState: ClusterState, findings: Findings): re
   const held = recovering(clusterState.observed);
   const quorate: Verdict = held === null ? quorateOf(clusterState) : { status: "False", ...held };
   const [cause] = [...faultsAmong(clusterState.observed, findings.problems), ...findings.problems];
-  // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true. Server-side apply can remove the
-  // CRD's default for it only after the controller has written that condition once.
+  // Omit the Ready condition of a stopped cluster, because Helm 4 and Flux would wait for it to become true. But first
+  // overwrite the CRD's default (NoController) once, because server-side apply only removes what we have written.
   const isStopped = clusterState.desired === 0 && held === null && previousOf("Ready")?.reason !== "NoController";
   const ready = isStopped ? null : readyOf(clusterState, quorate);
   const { Reconciling = null, Stalled = null } = progressOf(clusterState, findings, ready);
@@ -179,7 +179,7 @@ function degradedOf(
   others: Record<string, Verdict | null>,
 ): Verdict {
   const faults = faultsAmong(observed, problems);
-  // No other problem may hide Blocked: `synod recover` relies on it to start no job with refused privileges.
+  // Prefer the reason Blocked, because `synod recover` checks for it to avoid starting a job with refused privileges.
   const first = faults.find(({ reason }) => reason === "Blocked") ?? faults[0];
   if (first !== undefined)
     return { status: "True", reason: first.reason, message: faults.map(({ message }) => message).join(" ") };

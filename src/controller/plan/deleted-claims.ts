@@ -30,7 +30,10 @@ export function deletedClaimsInUse(clusterState: ClusterState): Problem | null {
   };
 }
 
-/** Names the deleted claims that outlive their members' pods. The StatefulSet waits for them. */
+/**
+ * Advice for deleted claims that are still terminating after their member's pod is gone, which blocks the StatefulSet.
+ * Null if there are none.
+ */
 export function heldClaims({ observed: { claims, cluster }, pods, desired }: ClusterState): string | null {
   const names = claims
     .filter(({ ordinal, terminating }) => terminating && ordinal < desired && !pods.has(ordinal))

@@ -6,7 +6,7 @@ export function recoverCommand({ metadata }: PaxosCluster): string {
   return `"synod recover --kubernetes ${metadata.name} -n ${metadata.namespace}"`;
 }
 
-/** Restores the end of the cluster's own archive, or else what `spec.restoreFrom` names. */
+/** The command that restores the latest state in the cluster's archive or, with `source`, `spec.restoreFrom`. */
 export function restoreCommand({ metadata }: PaxosCluster, source?: "restoreFrom"): string {
   const flag = source === undefined ? "" : ` --source ${source}`;
   return `"synod backup restore --kubernetes ${metadata.name} -n ${metadata.namespace}${flag}"`;
@@ -19,7 +19,7 @@ export function restoreAdvice(cluster: PaxosCluster): string {
   return `${first} run ${restoreCommand(cluster)}.`;
 }
 
-/** Continues an interrupted recovery. */
+/** The command that continues an interrupted recovery. */
 export function repeatCommand({ metadata }: PaxosCluster, { command }: Recovery): string {
   return `"synod ${command} --kubernetes ${metadata.name} -n ${metadata.namespace}"`;
 }

@@ -42,7 +42,7 @@ function canJoin({ members, removed }: ObservedConfiguration, member: ObservedMe
 }
 
 function promoteStep(stable: ObservedConfiguration, learner: ObservedMember, replaced: ConfiguredMember | null): Step {
-  // No quorum check is needed: `stable` has a live majority, and adding a live voter preserves that majority.
+  // Check only the number of voters, not the quorum: `stable` has a live majority, which a new live voter preserves.
   if (replaced === null && votersOf(stable).length >= MAX_MEMBERS)
     return wait(`${learner.name} cannot vote yet: the cluster already has ${MAX_MEMBERS} voters, the maximum.`);
   return act(

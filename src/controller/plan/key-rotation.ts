@@ -6,7 +6,10 @@ import { lackingCredentials } from "./security.ts";
 import { ordinalsBelow, type ClusterState } from "./cluster-state.ts";
 import { type Step, wait, nameList } from "./step.ts";
 
-/** After this long, ask a kubelet again to mount the key: it may have read the old Secret, or have been offline. */
+/**
+ * How long to wait before asking a kubelet again to mount a new cluster key. It may have read the old Secret, or have
+ * been offline.
+ */
 const ANNOUNCE_MS = 15_000;
 /** Time between passes until all members have loaded a new key. */
 const POLL_MS = 1_000;

@@ -32,8 +32,8 @@ export function abandonLostVolume(clusterState: ClusterState): Step | null {
 }
 
 /**
- * Whether an earlier replacement may be in progress. Once its claim is deleted, a voter no longer counts as stranded,
- * but stays dead until its successor votes.
+ * Whether another member may be in the middle of its replacement: it is dead, but not stranded on a lost node. A voter
+ * looks like that from the deletion of its claim until its successor votes.
  */
 function mayBeReplacing({ configuration, name, desired }: ClusterState, stranded: readonly Stranded[]): boolean {
   return (configuration?.members ?? []).some((member) => {

@@ -25,8 +25,8 @@ export function nodeOf({ pods, claims }: Pick<Observed, "pods" | "claims">, ordi
 }
 
 /**
- * The members that are down because of their nodes. Without a quorum, pods beyond the desired size count too. They hold
- * up a stop, or a start with fewer members.
+ * The members that are down because of their nodes. Without a quorum, this includes pods beyond `spec.replicas`,
+ * because they keep the cluster from stopping, or from starting with fewer members.
  */
 export function strandedMembers(clusterState: ClusterState): readonly Stranded[] {
   const { observed, desired, stable } = clusterState;

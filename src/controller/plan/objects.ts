@@ -53,7 +53,7 @@ export function planObjects(clusterState: ClusterState, refused: boolean): Objec
   const comparisons = desired
     .filter(({ kind = "" }) => !refused || !WORKLOADS.includes(kind))
     .map((object) => compareWithLive(clusterState, object));
-  // The leader ConfigMap is not applied here, but its name can be taken too.
+  // Also check the leader ConfigMap for a name conflict, although `LeaderConfigMap` writes it.
   const keys = [...desired.map(objectKey), `ConfigMap/${namesOf(name).leaderConfigMap}`];
   const states = keys.map((each) => stateOf(clusterState, each));
   const actions = [
@@ -117,12 +117,12 @@ function compareWithLive(clusterState: ClusterState, desired: KubernetesObject):
 
 function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
   if (state === "terminating" || state === "taken") return [];
-  // The fields of a job cannot change, so a changed spec needs a new job.
+  // A Job is immutable, so delete one that has changed. A later pass creates it again.
   if (desired.kind === "Job" && live !== null)
     return appliedFingerprintOf(live) === appliedFingerprintOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
   if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(desired, live);
-  // Compare the claims' recorded metadata too, because `drift` misses a label or annotation that the spec has dropped.
+  // Also recreate the StatefulSet if its claim template has lost a label or annotation, which `drift` does not show.
   if (live !== null && claimRecordOf(live) !== claimRecordOf(desired)) return recreate(desired, live);
   return [{ type: "apply", object: desired }];
 }
@@ -203,7 +203,8 @@ function stateOf({ observed: { cluster, objects } }: ClusterState, key: string):
   const live = objects.get(key);
   if (live === undefined) return "absent";
   if (live.metadata?.deletionTimestamp !== undefined) return "terminating";
-  // Kubernetes will soon garbage-collect the objects of a deleted PaxosCluster of the same name.
+  // An object of a deleted PaxosCluster of the same name counts as terminating, because Kubernetes will soon collect
+  // it.
   return ({ ours: "ours", deleted: "terminating", other: "taken" } as const)[belonging(cluster, live)];
 }
 

@@ -233,18 +233,24 @@ export interface Observed {
   readonly missing?: readonly MissingObject[];
   /** The DNS domain of the Kubernetes cluster, if the controller knows it. */
   readonly detectedDomain?: string | null;
-  /** The key, the CA and the bootstrap record, if the controller made them. */
+  /**
+   * The objects besides claims that can outlive the PaxosCluster: the key Secret, the CA Secret and the bootstrap
+   * record, if the controller made them.
+   */
   readonly kept?: readonly KeptObject[];
   readonly exposed: readonly ExposedClaim[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, { readonly note: string; readonly failed: boolean }>;
   /** The platform assigns user and group ids to pods, and rejects pods that set their own. OpenShift does this. */
   readonly assignsUsers: boolean;
-  /** Set only between the end of a restore and the first start, and only if the spec has no access rules. */
+  /**
+   * The access rules of the restored backup. Set only between the end of the restore and the first start, and only if
+   * the spec has no access rules.
+   */
   readonly backupRules?: BackupRules | undefined;
   /** Why the pod of the archiver or of the restore job fails, if it does. */
   readonly backupFaults?: Partial<Record<"archiver" | "restore", string | undefined>>;
-  /** Null until the cluster's own connect ConfigMap is up to date. */
+  /** What to copy into the clients' namespaces. Null until the cluster's own connect ConfigMap is up to date. */
   readonly sharedConnect?: SharedConnect | null;
   /**
    * The API server's message for the last action that it rejected for this generation; null once a pass has succeeded.

@@ -64,7 +64,7 @@ const DELETING_PODS = new Set([replaceOutdatedPod, remountVolume, planScaleDown,
  */
 export function plan(observed: Observed): Plan {
   const { cluster } = observed;
-  // Kubernetes deletes the objects together with their owner.
+  // A PaxosCluster that is being deleted needs no action, because Kubernetes deletes the objects that it owns.
   if (cluster.metadata.deletionTimestamp !== undefined) return NOTHING;
   const clusterState = clusterStateOf(observed);
   const own = planCluster(clusterState);
@@ -88,8 +88,8 @@ function planCluster(clusterState: ClusterState): Plan {
   const { observed, desired } = clusterState;
   if (observed.cluster.spec.paused === true || observed.unusable.length > 0) return reportOnly(clusterState);
   const refused = refusalsOf(observed).length > 0;
-  // If the spec's privileges are refused, the StatefulSet is not applied, so a cluster cannot start or scale. One that
-  // already has its size still gets repairs and credentials.
+  // A spec with forbidden pod privileges gets no StatefulSet update, so only report if the cluster would have to start
+  // or scale. A cluster that already has its size still gets repairs and credentials.
   if (refused && observed.statefulSet?.replicas !== desired) return reportOnly(clusterState);
   return startOver(clusterState) ?? planAll(clusterState, refused);
 }
@@ -97,7 +97,8 @@ function planCluster(clusterState: ClusterState): Plan {
 function reportOnly(clusterState: ClusterState): Plan {
   const problems = problemsOf(clusterState);
   return {
-    // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
+    // Even for a paused cluster, update the owner references and the labels that keep Argo CD from deleting claims.
+    // Stale ones could get data deleted later.
     actions: [...planProtection(clusterState), ...planOwners(clusterState), ...planLeaderLabel(clusterState)],
     notices: warnings(clusterState.observed, problems),
     status: planStatus(clusterState, { progress: BLOCKED, problems }),
@@ -177,7 +178,7 @@ function planAll(clusterState: ClusterState, refused: boolean): Plan {
   };
 }
 
-/** Whether a change of the objects is on its way to the pods, and the API server has not rejected it. */
+/** Whether Kubernetes objects are still being updated to the spec. False if the API server rejected that for good. */
 function isApplying({ statefulSet, rejection }: Observed, { actions, awaited }: ObjectsPlan): boolean {
   const changes = actions.some(({ type }) => type !== "touchStatefulSet" && type !== "touchClaim");
   return rejection?.permanent !== true && (changes || awaited || statefulSet?.specObserved === false);
@@ -243,7 +244,8 @@ function upkeepReason(
   if (restoring !== null) return restoring;
   if (awaited)
     return inProgress("Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.");
-  // Also report progress until Kubernetes has processed the new StatefulSet, because old pods look current till then.
+  // Also report progress until Kubernetes has processed the updated StatefulSet, because outdated pods would look up to
+  // date before that.
   return actions.some(({ type }) => type !== "labelLeader") || observed.statefulSet?.specObserved === false
     ? inProgress("Updating the cluster's Kubernetes objects.")
     : null;

@@ -61,8 +61,8 @@ export function problemsOf(clusterState: ClusterState): readonly Problem[] {
     ...refusalsOf(clusterState.observed),
     lostCluster(clusterState),
     ...foreignVolumes(clusterState),
-    // Keep this before failing pods, so that they cannot hide the reason VolumesCannotGrow. The CRD allows a rollback
-    // of the size only with that reason.
+    // List rejected objects before failing pods, because the first problem sets the condition's reason. The CRD lets
+    // users lower `storage.size` again only while that reason is VolumesCannotGrow.
     rejectedObject(clusterState),
     ...nodeProblems(clusterState),
     ...failingMembers(clusterState),
@@ -335,8 +335,7 @@ function failure(
   { ordinal, running, ready, waiting, createdMs }: ObservedPod,
   nowMs: number,
 ): string | null {
-  // The kubelet alternates between these two reasons while it cannot pull the image. Reporting only one of them keeps
-  // the condition stable.
+  // Report ErrImagePull as ImagePullBackOff. The kubelet alternates between them, which would make the condition flap.
   if (waiting !== null && FAILED.has(waiting)) return waiting === "ErrImagePull" ? "ImagePullBackOff" : waiting;
   if (ready || nowMs - createdMs < (running ? SLOW_MS : UNSTARTED_MS)) return null;
   if (!running) return `not started: ${waiting ?? "it may not be scheduled"}`;

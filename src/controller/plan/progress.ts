@@ -8,7 +8,9 @@ export interface Findings {
   /** The work in progress or being waited for, or null if there is none. */
   readonly progress: Reason | null;
   readonly problems: readonly Problem[];
-  /** Kubernetes has not taken up this generation yet, so a failing pod or job may stem from the previous one. */
+  /**
+   * Whether the latest spec has yet to reach the pods, so that a failing pod or job may stem from the previous spec.
+   */
   readonly applying?: boolean;
 }
 
@@ -19,9 +21,9 @@ const ROLLED_OUT: Verdict = {
 };
 
 /**
- * A paused or stopped cluster has neither condition, unless its stop is refused. Any other has exactly one of them:
- * Stalled takes the place of Reconciling, so that `kubectl wait --for=condition=Reconciling=false` succeeds only after
- * a complete roll-out.
+ * Computes the condition Reconciling or, in its place, Stalled. They never appear together, so that `kubectl wait
+ * --for=condition=Reconciling=false` succeeds only after a complete roll-out. A paused or stopped cluster has neither,
+ * unless its stop is refused.
  */
 export function progressOf(
   clusterState: ClusterState,

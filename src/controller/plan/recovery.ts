@@ -5,7 +5,10 @@ import type { Observed } from "./observed.ts";
 import type { Reason } from "./step.ts";
 import { recoverCommand, repeatCommand, restoreCommand } from "./disaster-commands.ts";
 
-/** Why no member may run: a command replaces the state on the volumes. Null at any other time. */
+/**
+ * The reason to keep all members stopped while `synod recover` or `synod backup restore` replaces the state on their
+ * volumes. Null at any other time.
+ */
 export function recovering(observed: Observed): Reason | null {
   const recovery = recoveryOf(observed.cluster);
   if (recovery === null) return lostRecord(observed);

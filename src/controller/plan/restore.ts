@@ -85,8 +85,8 @@ export function restoredAccess({ backupRules, cluster }: Observed): readonly Acc
 }
 
 /**
- * No member may start before the status and the Secret have the backup's rules. The default rules may be more
- * permissive.
+ * Whether the status and the members' Secret have the restored backup's access rules. No member may start earlier,
+ * because the default rules may be more permissive.
  */
 function rulesInPlace(observed: Observed): boolean {
   const { backupRules, cluster, credentials } = observed;
@@ -109,7 +109,7 @@ function failures(observed: Observed): readonly Problem[] {
   const next = fault.startsWith("SYNOD_ERR_ALREADY_BOOTSTRAPPED")
     ? `To restore spec.restoreFrom anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
     : `The restore is repeated until it works. ${retry}`;
-  // The job's errors name the options of `synod backup restore`. Here, those are fields of the spec.
+  // Rewrite CLI options in the restore job's error as spec fields: `--revision` becomes `spec.restoreFrom.revision`.
   const cause = fault.replaceAll(/--(cluster|revision)\b/g, "spec.restoreFrom.$1");
   const message = `spec.restoreFrom is not restored, so the cluster does not start. ${withVolumeCure(cause, cluster, cluster.spec.restoreFrom)} ${next}`;
   return [{ reason: "RestoreFailed", message, stalls: FINAL_ERROR.test(fault) }];

@@ -4,7 +4,7 @@ import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./obs
 import { configuredAt, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait, nameList } from "./step.ts";
 
-/** After this long without a majority, replacing an unready member cannot make things worse. */
+/** After this long without a quorum, a rollout replaces unready pods anyway, because that cannot make things worse. */
 const HOPELESS_MS = 120_000;
 
 /**

@@ -12,8 +12,8 @@ export interface Problem extends Reason {
   /** Set if something merely takes long, such as a pod's start, and Kubernetes has reported no failure. */
   readonly onlySlow?: boolean;
   /**
-   * A roll-out cannot finish without a person, so it is Stalled. Helm 4 and Flux then give up at once. So leave this
-   * out for whatever may still arrive, such as a node, a volume, an image or a Secret.
+   * Set if a roll-out cannot finish without a person. The cluster is then Stalled, and Helm 4 and Flux give up at once.
+   * So do not set it for something that may still arrive, such as a node, a volume, an image or a Secret.
    */
   readonly stalls?: boolean;
 }

@@ -18,7 +18,10 @@ interface WeakSpot {
   readonly avoidable: boolean;
 }
 
-/** The condition Spread. It is false only if a better placement exists. Null for a stopped cluster. */
+/**
+ * The condition Spread: whether the quorum survives the loss of a zone or node. It is false only if a better placement
+ * exists. Null for a stopped cluster.
+ */
 export function spreadOf(layout: Layout): Verdict | null {
   const { replicas } = layout.cluster.spec;
   if (replicas === 0) return null;

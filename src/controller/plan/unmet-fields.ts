@@ -6,7 +6,7 @@ import { DATA_CLAIM, namesOf } from "../resource/names.ts";
 import type { MissingObject, Observed } from "./observed.ts";
 import type { Problem } from "./step.ts";
 
-/** The most sentences of one kind in a condition. */
+/** The most sentences about one kind of unmet spec field in a condition's message. */
 const MAX_SENTENCES = 8;
 
 /** The unmet fields that make a cluster degraded. */
@@ -48,8 +48,8 @@ export function remarksOn(observed: Observed): readonly string[] {
 }
 
 /**
- * Whether a missing object leaves the cluster healthy. One in an access rule does, because clients are often installed
- * after their cluster.
+ * Whether the cluster counts as healthy although an object named in its spec is missing. That holds for objects named
+ * by access rules, because clients are often installed after their cluster.
  */
 function isMinor({ field }: MissingObject): boolean {
   return field === null || field === "security.access";

@@ -34,7 +34,7 @@ export function startAfresh(cluster: PaxosCluster): string {
   return `To delete all data and start afresh, run "${deleteCommand(cluster)}", and install again.`;
 }
 
-/** The error of a member, an archiver or a job. If a volume denies access, the cause and the cure follow. */
+/** Appends the cause and the fix to a pod's error, if that error is EACCES on the data volume or the backup volume. */
 export function withVolumeCure(
   error: string,
   { metadata, spec }: PaxosCluster,

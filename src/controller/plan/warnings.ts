@@ -21,7 +21,10 @@ export function warnings(observed: Observed, problems: readonly Problem[]): read
     .map(({ reason, message }) => ({ type: "Warning", reason, message }));
 }
 
-/** The log level for a changed condition: `warn` for faults that have no Event. Ready only repeats other conditions. */
+/**
+ * The log level for a changed condition: `warn` for faults that no Event reports. The Ready condition stays at `info`,
+ * because it only repeats the others.
+ */
 export function logLevelOf({ type, reason }: Condition): "warn" | "info" {
   const faults: readonly Condition["reason"][] = ["NoQuorum", "PoorlySpread", "BackupFailing", "Contested"];
   return type !== "Ready" && faults.includes(reason) ? "warn" : "info";

@@ -27,7 +27,8 @@ export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
       "SYNOD_ERR_UNREACHABLE",
       `The controller has published no CA for a cluster ${name} in the namespace ${namespace}. See \`kubectl describe synod\`.`,
     );
-  // Do not take the audience from the ConfigMap: an attacker who edits it could ask for a token for the API server.
+  // Compute the token's audience here. If it came from the connect ConfigMap, an attacker who edits that could get a
+  // token that the API server accepts.
   const audience = audienceOf(name, namespace);
   const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
   setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
@@ -44,7 +45,10 @@ export function endpointsOf(nodes: PodNodes): string {
   return urls.join(",");
 }
 
-/** Requests the first token at once, so that a missing permission gets a clear error. */
+/**
+ * Returns a function that caches a token and renews it when it gets old. Requests the first token at once, so that a
+ * missing permission gets a clear error.
+ */
 async function renewing(request: () => Promise<string>): Promise<() => Promise<string>> {
   const fresh = async () => ({ atMs: Date.now(), token: await request() });
   let latest = await fresh();

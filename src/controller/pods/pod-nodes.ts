@@ -120,7 +120,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
   async #memberOf(pod: V1Pod): Promise<Member> {
     const { name = "", deletionTimestamp } = pod.metadata ?? {};
     const isRunning = pod.status?.phase === "Running" && deletionTimestamp === undefined;
-    // A tunnel finds its pod by name, so a client's endpoints stay valid when the pod is replaced.
+    // Reuse the tunnel when a pod is replaced. It finds the pod by name, so a client's endpoints stay valid.
     const tunnel = this.#tunnels.get(name) ?? (await PodTunnel.open(this.#config, this.namespace, name, MEMBER_PORT));
     this.#tunnels.set(name, tunnel);
     if (this.#closing.signal.aborted) tunnel.close();

@@ -40,7 +40,7 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
   const startMs = performance.now();
   return target.until(report, async (cluster) => {
     const wanted = taskJob(cluster, { ...job, name, labels, limits }, await client.assignsUsers());
-    // `blockOwnerDeletion` would need a permission that only the controller has, not the user of the CLI.
+    // Turn `blockOwnerDeletion` off, because it needs a permission that the controller has but the CLI's user lacks.
     for (const owner of wanted.metadata.ownerReferences ?? []) owner.blockOwnerDeletion = false;
     const { metadata, status } =
       (await client.get<V1Job>(target.at("Job", name))) ?? (await client.create<V1Job>(wanted));

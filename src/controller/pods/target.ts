@@ -95,7 +95,9 @@ export class Target {
     );
   }
 
-  /** Repeats `attempt` until it returns anything but a text, which names an obstacle. */
+  /**
+   * Polls `attempt` until it has a result. A string means "not yet" and is shown as progress. Throws after `STEP_MS`.
+   */
   async until<T extends object | null>(
     report: Report,
     attempt: (now: PaxosCluster) => Promise<string | T>,

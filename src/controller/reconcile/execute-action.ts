@@ -153,8 +153,8 @@ export class Actor {
       case "transferLeadership":
         return void (await this.#contact().transferLeadership(action.to));
       case "resetMember":
-        // `force` skips the member's own quorum check. The plan has made it, and a corrupt member may not know its
-        // peers.
+        // `force` skips the member's own quorum check, because the plan has checked the quorum, and a corrupt member
+        // may not know its peers.
         return void (await calls.changes(await this.#verifyPod(action)).reset(action.memberId, { force: true }));
     }
   }

@@ -35,7 +35,7 @@ export async function executePlan(options: ExecutePlanOptions, observed: Observe
   return outcome;
 }
 
-/** Server-side apply removes the fields that the new status no longer has. */
+/** Writes the PaxosCluster's status with server-side apply, which removes the fields that it no longer has. */
 async function writeStatus(
   options: ExecutePlanOptions,
   { cluster }: Observed,
@@ -109,7 +109,10 @@ function reportFailure({ onEvent }: ExecutePlanOptions, { type }: Action, error:
   onEvent({ type: "Warning", reason: "ActionFailed", action: type, message });
 }
 
-/** A member is not ready for a call, or has not read the new key yet. The condition Reconciling reports that. */
+/**
+ * Whether a call to a member failed for a passing reason, for example because the member has not loaded a new cluster
+ * key yet. The condition Reconciling reports such waits.
+ */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof SynodError) || error.code === "SYNOD_ERR_KUBERNETES") return false;
   const codes = ["SYNOD_ERR_STALE_CONFIGURATION", "SYNOD_ERR_STOPPING", "SYNOD_ERR_UNTRUSTED"];

@@ -46,7 +46,7 @@ export class LeaderConfigMap {
     const { namespace, name } = owner.metadata;
     const place = { kind: "ConfigMap", namespace, name: namesOf(name).leaderConfigMap } as const;
     const present = await this.#client.get<V1ConfigMap>(place);
-    // The name is taken by another owner's ConfigMap. The plan reports the conflict.
+    // Leave a ConfigMap of this name alone if somebody else owns it. The reconcile pass reports that conflict.
     if (present !== null && belonging(owner, present) === "other") return false;
     const content = readContent(present?.data);
     const isNew =
@@ -96,7 +96,7 @@ function contentOf({ cluster, leader, round, memberId, address, sinceMs }: Leade
   };
 }
 
-/** Null if the content is incomplete or malformed; any report may then overwrite it. */
+/** Parses the leader ConfigMap. Null if it is incomplete or malformed; any reported leader may then overwrite it. */
 function readContent(data: Readonly<Record<string, string>> | undefined): Content | null {
   const { leader, ballot, address, since, cluster, memberId } = data ?? {};
   if ([leader, ballot, address, since, cluster, memberId].includes(undefined)) return null;

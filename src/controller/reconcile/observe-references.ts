@@ -60,7 +60,7 @@ function isNeeded(
   return !field.startsWith("restoreFrom") || (statefulSet === null && status?.clusterId === undefined);
 }
 
-/** The end of a sentence about the object, or null if nothing is known to be wrong with it. */
+/** What is wrong with an object that the spec names, such as "does not exist". Null if no fault is known. */
 async function faultOf(reader: Reader, place: Place, keys: readonly string[]): Promise<string | null> {
   try {
     const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get<V1ConfigMap>(place) : null;

@@ -5,9 +5,9 @@ import { ordinalsBelow, unreadyMs } from "../plan/cluster-state.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
-/** How long a cluster must be unready before the events are read. Usually its pods just need time to start. */
+/** How long a cluster must be unready before we look for the cause in Kubernetes Events. Pods often just need time. */
 const PATIENCE_MS = 20_000;
-/** Maximum length of a report. */
+/** The most characters to quote from a Kubernetes Event. */
 const MAX_CHARS = 500;
 
 export type Subject = readonly [

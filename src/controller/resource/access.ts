@@ -47,7 +47,7 @@ export function accessRules(cluster: PaxosCluster): readonly AccessRule[] {
   const { name, namespace } = cluster.metadata;
   const backups = { namespace, serviceAccount: namesOf(name).backupServiceAccount, may: "backup" } as const;
   const rules = clientRules(cluster);
-  // Restored rules already contain the archiver's rule. Without this check, each restore would add another copy.
+  // Add the archiver's rule only if it is missing. Rules from a backup have it, so each restore would add another copy.
   const has = rules.some((rule) =>
     Object.entries(backups).every(([field, value]) => Reflect.get(rule, field) === value),
   );

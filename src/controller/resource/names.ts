@@ -9,7 +9,9 @@ export const DATA_CLAIM = "data";
 /** The members know the archive of `spec.backup` by this name, wherever it lies. */
 export const ARCHIVE_NAME = "spec.backup";
 
-/** Selectors are immutable, so they use only these labels. None of them contains the chart's version. */
+/**
+ * Kubernetes' standard labels. Selectors are immutable, so they use only these, which do not change with the version.
+ */
 export const NAME_LABEL = "app.kubernetes.io/name";
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
 export const MANAGED_BY_LABEL = "app.kubernetes.io/managed-by";

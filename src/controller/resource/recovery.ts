@@ -25,14 +25,14 @@ export interface Recovery {
   readonly archive?: RestoreSpec;
   /** The id of the cluster being replaced. The new cluster's archiver may prune that cluster's backups. */
   readonly replaces?: string;
-  /** The archive as it was when the preview compared it with the volume `first`. */
+  /** The archive's timelines as they were when the user compared the archive with the volume to recover from. */
   readonly compared?: SeenArchive;
   /** What `spec.restoreFrom` named when the restore was planned. Afterwards, the status reports it as restored. */
   readonly restoreFrom?: string;
   /** The archive's access rules, if the PaxosCluster needs them. */
   readonly rules?: readonly AccessRuleSpec[];
   readonly nodesOff: readonly string[];
-  /** The uids of the claims that new ones replace. */
+  /** The uids of the volume claims that the recovery gives up and replaces with new ones. */
   readonly lostClaims: readonly string[];
   /** The name under which old data directories and claims are set aside: "replaced-" and a timestamp. */
   readonly kept: string;

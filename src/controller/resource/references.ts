@@ -1,7 +1,7 @@
 import type { V1Volume } from "@kubernetes/client-node";
 import type { BackupPlace, PaxosClusterSpec } from "./paxos-cluster.ts";
 
-/** Only this many sources and entries of a volume are checked. */
+/** The most projected sources or items of one volume that are checked for missing Secrets, ConfigMaps and keys. */
 const MAX_ITEMS = 16;
 
 /** An object that the spec names, and that somebody else must create. */

@@ -18,7 +18,7 @@ export interface AdmittedClient {
   readonly service: Service;
   /** The name of its principal, such as `token:billing`. Null if the client has not authenticated. */
   readonly principalName: string | null;
-  /** The client's principal, or else its address. Shares, load and watches count under this name. */
+  /** The name under which the client's limits, requests and watches are counted: its principal, or else its address. */
   readonly flow: string;
   /** Throws a `SynodError` unless the client has this permission. `action` names the request in the log. */
   require(need: Need, action: string): void;
@@ -32,8 +32,8 @@ export interface AdmittedClient {
 }
 
 /**
- * Whether a client is exempt from the shares of connections and streams. Holders of the cluster key are, because the
- * controller and the members must get through however many clients there are.
+ * Whether a client is exempt from the per-client limits on connections and streams. Holders of the cluster key are,
+ * because the controller and the members must get through however many clients there are.
  */
 export function needsNoShare({ principalName }: AdmittedClient): boolean {
   return principalName === "clusterKey";

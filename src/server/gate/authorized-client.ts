@@ -146,7 +146,7 @@ export class AuthorizedClient implements AdmittedClient, Authority {
     this.revocations += 1;
     const ends = this.#ends ?? [];
     this.#ends = undefined;
-    // One callback can unregister others: closing a WebSocket also closes its watches.
+    // Close all that the client has open. `ends` can shrink meanwhile, because closing a WebSocket closes its watches.
     REVOCATIONS.each(ends, (end) => end());
   }
 

@@ -47,7 +47,7 @@ export interface Authority extends Omit<AdmittedClient, "service" | "principalNa
   /** The name under which this client owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
   readonly watches: WatchTable;
-  /** Where its requests are counted. */
+  /** The client's request counters, which `synod usage` shows. */
   readonly counters: ReturnType<LoadTable["of"]>;
   /** Logs a denial and returns its error. */
   deny(denial: Denial): SynodError;
@@ -186,7 +186,8 @@ export class AuthorizedService implements Service {
       if (!client.permissions.read.isAll && !client.permissions.backup) throw client.deny({ action: EXPORT });
       backup.checkMemory();
     };
-    // Hide users and password hashes from a mere reader. With authentication enabled, only the root role gets here.
+    // Hide etcd's users and password hashes from a client that may only read. With etcd's authentication enabled they
+    // stay, because only its root role can then export.
     const { auth } = backup.keyspace;
     const seesUsers = auth.enabled || client.permissions.backup || client.permissions.write.isAll;
     const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };

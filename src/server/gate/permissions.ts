@@ -59,7 +59,7 @@ export class Permissions {
   /** May change members and leadership. No rule grants this. */
   readonly administer: boolean;
   readonly quotas: readonly ByteQuota[];
-  /** Null means no limit. */
+  /** The most leases that the principal may hold. Null means no limit. */
   readonly maxLeases: number | null;
   readonly maxWatches: number | null;
   readonly #grants: ReadonlySet<string>;

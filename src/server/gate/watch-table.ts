@@ -10,7 +10,7 @@ const MAX_BOUND_BYTES = 1_024;
 export class WatchTable {
   readonly #clients = new Map<string, Set<KeyRange>>();
 
-  /** Each watch needs a `range` object of its own. */
+  /** Records an open watch. The `range` object identifies it, so two watches must not share one. */
   add(client: string, range: KeyRange): void {
     this.#clients.set(client, (this.#clients.get(client) ?? new Set<KeyRange>()).add(range));
   }
@@ -24,7 +24,10 @@ export class WatchTable {
     return this.#clients.get(client)?.size ?? 0;
   }
 
-  /** Lists all clients, or `only` one. They get equal shares of the answer, so that a greedy one hides nobody. */
+  /**
+   * Lists the watches of all clients, or of `only` one. `MAX_LISTED` is split evenly, so that a client with many
+   * watches cannot crowd out the others.
+   */
   list(only?: string): OpenWatches {
     const names = only === undefined ? first(this.#clients.keys(), MAX_LISTED) : [only];
     const clients = names.flatMap((client) => {

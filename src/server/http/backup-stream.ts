@@ -8,9 +8,9 @@ import type { Service } from "../../api/service.ts";
 /** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */
 const CHUNK_MS = 15_000;
 const BACKUP_MS = 10 * 60_000;
-/** 32 MiB a second. A faster backup takes so much CPU time and disk bandwidth that it slows down writes. */
+/** Backups are sent at up to 32 MiB a second. More takes so much CPU time and disk bandwidth that writes slow down. */
 const BYTES_PER_MS = (32 * 1024 * 1024) / 1_000;
-/** Timers fire late. The stream catches up by at most this much, so a stall never leads to a burst. */
+/** How much lost time the backup's rate limiter may make up: enough for a late timer, but no burst after a stall. */
 const CATCH_UP_MS = 10;
 
 /** All times are in milliseconds. */

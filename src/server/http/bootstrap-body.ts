@@ -56,7 +56,7 @@ export const resetBody = object<{ memberId: MemberId } & ResetOptions>(
 );
 
 export const bootstrapBody = mapped(addressed, ({ memberId, bootstrap }) => {
-  // The first configuration of a cluster has no slot in the record. It counts as slot 0.
+  // `configurationSlot` defaults to 0, because the bootstrap record of a cluster's first configuration omits it.
   const { cluster, origin, configuration: given, configurationSlot = 0 } = bootstrap;
   const configuration = { voters: given.voters, learners: given.learners, removed: given.removed ?? [] };
   checkSizes(configuration);

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { parseHostPort } from "../../net/host-port.ts";
 
-/** The maximum number of cached results. */
+/** The most `Host` headers to cache as allowed. The cache is cleared when it is full. */
 const MAX_KNOWN = 1_000;
 
 export interface HostNamesOptions {

@@ -14,7 +14,7 @@ export function sendError(reply: FastifyReply, error: SynodError): void {
 
 /** Responds to a request that matches no route: with 405 if its path has other methods, or else with 404. */
 export function refuseUnrouted({ server, url, headers }: FastifyRequest, reply: FastifyReply): void {
-  // This is an incomplete WebSocket handshake, because one with all its headers never reaches the router.
+  // Explain a WebSocket handshake that lacks its upgrade headers. A complete one never reaches the router.
   if ("sec-websocket-key" in headers) return sendError(reply, new SynodError("SYNOD_ERR_NO_UPGRADE"));
   const allowed = server.supportedMethods.filter((method) => server.findRoute({ method, url }) !== null);
   if (allowed.length === 0) sendError(reply, new SynodError("SYNOD_ERR_NO_ROUTE"));

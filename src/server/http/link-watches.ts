@@ -48,11 +48,11 @@ export class LinkWatches {
     return this.#open.size;
   }
 
-  /** Throws a `SynodError` if the watch is refused at once. */
+  /** Opens a watch under the id that the client chose. Throws a `SynodError` if it is refused at once. */
   open(id: number, options: WatchOptions): void {
     if (this.#open.has(id)) throw badRequest("Another watch on this connection has the same id.");
     if (this.#open.size >= MAX_WATCHES) throw busyAtLimit("linkWatches");
-    // The reader must not keep `options`, whose keys are views into the message.
+    // Keep `options` out of the callbacks below, because its keys would keep the whole WebSocket message in memory.
     const { previous } = options;
     const watch = chargedWatch(this.#account, this.#service, options, {
       take: (batch) => this.#take(id, batch, previous),

@@ -9,7 +9,7 @@ import type { Route } from "./routes.ts";
 /** The page that teaches Paxos, and the slides of the talk about it. */
 export type PageFile = "page.html" | "talk.html";
 
-/** The page is self-contained and talks only to this server. Only its own presenter window may show it in a frame. */
+/** The web page's headers. They let it talk only to this server, and let only its own presenter window frame it. */
 const HEADERS = {
   "content-type": "text/html; charset=utf-8",
   "content-encoding": "gzip",

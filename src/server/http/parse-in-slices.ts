@@ -36,9 +36,9 @@ export function parseInSlices<Body, T>(
 }
 
 /**
- * The first steps of a `parse` function. `JSON.parse` cannot pause, and takes tens of milliseconds for the worst body.
- * These empty steps make a long text count as an expensive read beforehand. So it waits for a seat and for its
- * connection's time slice, and the scheduler charges the time to that connection.
+ * Call this before `JSON.parse`, which cannot pause and may take tens of milliseconds. For a long text, it yields often
+ * enough for the scheduler to treat the request as expensive. The request then waits for a seat (only a few expensive
+ * requests run at once), and its time is charged to its connection.
  */
 export function* waitForSeat(length: number): Steps<void> {
   if (length > CHEAP_LENGTH) for (let step = 0; step < CHEAP_STEPS; step++) yield;

@@ -4,7 +4,7 @@ import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../.
 import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
 import { withClusterId } from "./named-cluster.ts";
 
-/** `cursor` points to the next page. It has the last key in base64url, which needs no escaping in a URL. */
+/** A page of keys as JSON. The `cursor` for the next page has the last key in base64url, which is safe in a URL. */
 export function rangeDocument({ revision, items, more, count }: RangeResult, cluster: string | null): object {
   const last = items.at(-1);
   const document = { revision, count, items: items.map(itemDocument), more };
@@ -23,7 +23,7 @@ export function itemDocument(item: RangeItem): object {
   return { ...keyDocument(item.key), ...recordDocument(item) };
 }
 
-/** Values are always base64. */
+/** A key's value, revisions and lease as JSON. The value is always base64. */
 export function recordDocument({ value, createRevision, modRevision, version, lease }: KeyRecord): object {
   const document = { value: base64(value), createRevision, modRevision, version };
   return lease === NO_LEASE ? document : { ...document, lease: leaseToText(lease) };

@@ -45,7 +45,7 @@ export function splitTarget(target: string): { readonly path: string; readonly h
 
 /** The key in a URL: everything between `prefix` and the query, percent-decoded. It can contain slashes. */
 export function keyOfUrl(url: string, prefix: string): string {
-  // The router matches on the decoded path, so the raw URL may not start with the prefix.
+  // Refuse a percent-encoded prefix such as `/v1/%6Bv/`. It can get here because the router matches the decoded path.
   if (!url.startsWith(prefix)) throw badRequest(`Write ${prefix} without percent-encoding.`);
   const mark = url.indexOf("?");
   return percentDecode(url.slice(prefix.length, mark === -1 ? undefined : mark), "key");

@@ -43,7 +43,8 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if a GET or DELETE has a body, because a condition in it would be ignored. */
 export function refuseBody({ method, raw, body }: FastifyRequest): void {
-  // Some clients send an empty body in chunks with each DELETE. Fastify does not read the body of a GET.
+  // For DELETE, check the body itself, because some clients send an empty chunked one. For GET, check the headers,
+  // because Fastify does not read its body.
   const isEmpty =
     method === "DELETE" ? body === undefined || (Buffer.isBuffer(body) && body.length === 0) : !hasBody(raw);
   if (!isEmpty) throw badRequest(`${method} takes no body. Pass everything as query parameters.`);

@@ -112,7 +112,8 @@ function parametersOf(
   { path, access, params = {}, query = {}, headers = {} }: Route,
   request: FastifyRequest,
 ): AnyFields {
-  // Load balancers add parameters to their probes, and a public route has no condition that a typo could drop.
+  // Ignore the query of a public route, because load balancers add parameters to their probes. Other routes refuse
+  // unknown parameters, so that a typo cannot drop a write's condition.
   const input = access === "public" ? {} : queryOf(request.url, query);
   const inPath = path.endsWith("*") ? { key: keyOfUrl(request.url, path.slice(0, -1)) } : request.params;
   for (const [name, check] of Object.entries(params))
@@ -129,7 +130,7 @@ function bodyOf({ body: check, bodyIsOptional }: Route, request: FastifyRequest)
   const { body } = request;
   // Drop the parsed body early, because only its text is charged to the account, and its objects are far larger.
   request.body = undefined;
-  // `curl --data "$UNSET"` sends an empty body. Taken as `{}`, that would be an empty transaction, which succeeds.
+  // Refuse an empty body, as from `curl --data "$UNSET"`. Taken as `{}`, it would succeed as an empty transaction.
   if (body === undefined && !bodyIsOptional) throw badRequest("This request needs a JSON body.");
   return check(body === undefined ? {} : body, "");
 }

@@ -138,7 +138,7 @@ export function probeRoutes(service: Service): readonly Route[] {
       head: true,
       responds: responses.liveness,
       handler: (_input, _request, reply) => {
-        // A process that answers is live. A restart would bring back neither a quorum nor a disk.
+        // Always pass the liveness probe, because a restart would bring back neither a quorum nor a disk.
         void reply.send({ live: true, reason: service.health().reason });
       },
     }),

@@ -17,7 +17,9 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
     this.#heartbeat = setInterval(() => this.#streams.forEach((stream) => stream.heartbeat()), heartbeatMs).unref();
   }
 
-  /** Throws `SYNOD_ERR_BUSY` beyond the client's share. */
+  /**
+   * Creates a stream and adds it to the pool. Throws `SYNOD_ERR_BUSY` if the client has used up its share of streams.
+   */
   open(client: AdmittedClient, create: (onEnd: () => void) => Stream): Stream {
     const { flow } = client;
     if (!needsNoShare(client) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);

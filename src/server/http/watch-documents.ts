@@ -31,7 +31,7 @@ export function encodeBatch(batch: ChangeBatch, style: WatchStyle): Buffer {
 /** A progress document. It says that nothing changed between the previous document and this position. */
 export function progressText({ revision, skip }: HistoryPosition, style: WatchStyle): string {
   const through = revision - 1;
-  // A client cannot resume from the middle of a revision, so no event id is sent there.
+  // Omit the event id in the middle of a revision (`skip` > 0), because a client cannot resume from there.
   return documentText({ revision: through, changes: [] }, style, skip === 0 ? through : null);
 }
 

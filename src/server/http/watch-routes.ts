@@ -52,7 +52,7 @@ function optionsOf(request: FastifyRequest, input: Given<typeof QUERY & typeof R
   const lastSeen = positionIn(service, input["Last-Event-ID"]);
   const range = rangeOf(input);
   checkRange(range);
-  // A reconnecting event stream names the revision to resume after.
+  // A reconnecting client resumes after the revision in its `Last-Event-ID` header, which overrides `from`.
   const revision = lastSeen === undefined ? from : lastSeen + 1;
   return {
     ...range,

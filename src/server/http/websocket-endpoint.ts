@@ -65,7 +65,7 @@ export class WebSocketEndpoint implements LinkHost {
         client.service,
         taskQueueOf(request.socket),
       );
-      // Run before the WebSocket's own listener, which may complete a message with these bytes.
+      // Count incoming bytes before the WebSocket library sees them, because it may deliver their message at once.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
       answerPings(webSocket);
       this.#links.add(link);

@@ -6,7 +6,7 @@ import { FENCE_KINDS } from "../../engine/storage/directory/fence-file.ts";
 
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
 
-/** The metrics that show the sample of a member. */
+/** The metrics that are read from a `MemberSample` at each scrape. */
 export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurnSeconds: number }>[] = [
   [
     "synod_build_info",

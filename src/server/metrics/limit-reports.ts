@@ -4,7 +4,7 @@ import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/limit-r
 import { LIMITS } from "../../base/limits.ts";
 import type { MemberMetrics } from "./metrics.ts";
 
-/** During a flood, log at most one line per interval. */
+/** The least time between two log lines about reaching the same limit. */
 const QUIET_MS = 10_000;
 
 /** The log message for each limit. It does not give the limit's value, because options can raise some of them. */

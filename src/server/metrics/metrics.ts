@@ -16,7 +16,7 @@ export type ProposalOutcome = "chosen" | "memoryFull" | ProposalFailure;
 export type ReadConsistency = "linearizable" | "local";
 export type ReadEnd = "ok" | "failed";
 
-/** Gets single measurements, for the histograms of a plugin. */
+/** Receives each WAL sync time and peer round-trip time, so that a plugin can fill histograms of its own. */
 export interface TimingListener {
   synced(seconds: number): void;
   roundTrip(peerName: string, seconds: number): void;

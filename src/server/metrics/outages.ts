@@ -5,11 +5,11 @@ import type { PaxosEvent } from "../../paxos/interface.ts";
 /** A member reports this many past outages, because several elections can lie between two scrapes. */
 const KEPT = 8;
 /**
- * For this many future elections, a member reports the earliest time at which their outage can start. One is not
- * enough, because when all pods stop, Prometheus scrapes none of the last leadership transfers.
+ * A serving member exports "still serving at this time" for this many future elections, as the earliest start of their
+ * outages. One is not enough, because when all pods stop, Prometheus scrapes none of the last leadership transfers.
  */
 const AHEAD = 4;
-/** `look` runs at least this often, unless the process stands still. */
+/** The longest time between two checks of whether the member serves (`Outages.look`), unless the process is frozen. */
 const LOOK_MS = 1_000;
 
 /** The time without a working leader that an election ends. Times are milliseconds since 1970. */

@@ -32,7 +32,10 @@ export interface MemberSample extends Readonly<Record<PlainGauge, number | boole
   /** The cluster's id, empty before the bootstrap. */
   readonly cluster: string;
   readonly role: Role;
-  /** Null while the count may be stale. An old count would look like more elections when it catches up. */
+  /**
+   * The number of leader changes in the log. Null until the member knows of the latest election, because catching up
+   * would look like new elections.
+   */
   readonly leaderChanges: number | null;
   readonly outages: readonly Outage[];
   /** The name of the member's gravest health problem, or null if it is ready. */

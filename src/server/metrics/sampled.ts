@@ -1,6 +1,6 @@
 import { Counter, Gauge, type LabelValues, type Registry } from "prom-client";
 
-/** A series without a value is left out. */
+/** The labels and value of one Prometheus series. A series whose value is null is not exported. */
 export type Series<Label extends string> = readonly [labels: LabelValues<Label>, value: number | boolean | null];
 
 /** How to read a metric with labels from a sample. */
@@ -24,7 +24,7 @@ export function labelled<Sample, Label extends string>(
   return { labelNames, series };
 }
 
-/** Registers the rows. Returns the function that replaces all their series with those of a sample. */
+/** Registers a Prometheus metric for each row. Returns a function that sets them all from a sample. */
 export function sampled<Sample>(registry: Registry, rows: readonly Sampled<Sample>[]): (sample: Sample) => void {
   const metrics = rows.map(([name, help, read, type]) => {
     const { labelNames, series }: Labelled<Sample> =
@@ -34,14 +34,14 @@ export function sampled<Sample>(registry: Registry, rows: readonly Sampled<Sampl
   });
   return (sample) => {
     for (const { metric, series } of metrics) {
-      // A counter has no `set`. The reset also drops the series that are gone, such as those of a removed peer.
+      // Reset and increment, because a counter has no `set`. That also drops stale series, such as a removed peer's.
       metric.reset();
       for (const [labels, value] of series(sample)) if (value !== null) metric.inc(labels, Number(value));
     }
   };
 }
 
-/** One row for each field of a sample. */
+/** Turns a table of metric names and help texts into rows for `sampled`. Each reads the sample's field of its key. */
 export function fieldRows<Field extends string>(
   table: Readonly<Record<Field, readonly [name: string, help: string]>>,
 ): Sampled<Readonly<Record<Field, number | boolean>>>[] {

@@ -1,6 +1,6 @@
 /** The gauge shows a pause for this long, so that every Prometheus with a usual scrape interval sees it. */
 const SHOWN_SECONDS = 30;
-/** A write that comes this soon after a failure continues the pause. Clients retry sooner, whatever the network. */
+/** A write that arrives this soon after a failed one counts as a retry, so both belong to the same write pause. */
 const RETRY_MS = 2_000;
 
 /** Measures for how long the clients of one member tried to write, while none of their writes succeeded. */

@@ -5,7 +5,7 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
 
-/** How often `monitor` checks whether the window has ended. */
+/** How often to check whether a `MismatchWindow` is over. */
 const CHECK_MS = 1_000;
 
 /**
@@ -43,7 +43,7 @@ export class MismatchWindow {
       if (ranMs < MISMATCH_WINDOW_MS && isStillAlone(service.configuration)) return;
       cancel();
       this.#isRenewed = false;
-      // A failure is harmless: if the file stays, the next start only opens the window once more.
+      // Remove the mismatch's marker file. If that fails, the next start merely watches for a former cluster once more.
       this.#fileSystem.remove(this.#path).catch(() => {});
     });
     return cancel;

@@ -2,7 +2,10 @@ import { collectGarbage } from "./process-memory.ts";
 
 /** The shortest interval between memory checks. A burst of large requests makes megabytes of garbage in this time. */
 const CHECK_MS = 50;
-/** The process can grow by this much in `CHECK_MS`. With more room it checks less often, which saves CPU when idle. */
+/**
+ * The most that the process is assumed to grow in `CHECK_MS`. With room for several such bursts, its memory is checked
+ * less often, which saves CPU when idle.
+ */
 const BURST_BYTES = 80 * 1024 * 1024;
 /** The checks are at most this far apart, so that the delay fits a timer on any machine. */
 const MAX_CHECK_MS = 1_000;

@@ -37,8 +37,8 @@ export async function shutDown(parts: ShutdownParts): Promise<void> {
   const [{ member }, transport] = [service, parts.transport()];
   if (transport?.links().some(({ state }) => state === "up") === true) await api.dismissClients();
   if (member !== null) await handOver(member);
-  // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
-  // until they are answered.
+  // Refuse new requests, and wait for open ones. The links to peers stay up meanwhile, because an open request may need
+  // the next leader.
   const answered = Promise.withResolvers<void>();
   const closed = api.close(answered.promise);
   plugin?.drain();

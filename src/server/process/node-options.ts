@@ -10,7 +10,7 @@ export interface MemberOptions {
   readonly name: string;
   /** The data directory, created if missing. */
   readonly data: string;
-  /** The data directory must exist already, and belong to this member. */
+  /** If set, the start fails unless the data directory exists and belongs to the member `id`, or to any member. */
   readonly reopens?: { readonly id: string } | "anyMember";
   /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
   readonly listen?: string;

@@ -125,7 +125,7 @@ export function createTransport(parts: {
       memberName: storage.identity.name,
       boot,
       version: codec.newest,
-      // Locks out older releases as soon as the state may be raised to a version that they do not support.
+      // Refuse peers of older releases as soon as the state may be upgraded to a version that they do not support.
       oldestVersion: Math.max(codec.oldest, storage.stateVersion),
     }),
     peers: member.core.peers,
@@ -153,11 +153,11 @@ export function createTransport(parts: {
       onUnreachable: ({ peer, name, address, connects }, cause) => {
         // A newly added peer causes no warning, because it may take any time to start and to appear in DNS.
         const level = connects > 0 || earlierPeers.has(peer) ? "warn" : "info";
-        // `connects` is part of the topic, so that the first failure after each successful link is logged again.
+        // Rate-limit this log line. Its key includes `connects`, so that the first failure after each link is logged.
         if (isDue([peer, connects, cause].join())) log[level]({ peer: name, address, cause }, "cannot reach a peer");
       },
       onRefused: (refusal) => {
-        // Anybody can cause these refusals, so they go to the audit log, which limits its lines.
+        // Log refusals of unidentified callers in the rate-limited audit log, because anybody can cause them.
         if (refusal.by === "us" && refusal.dialled === null && refusal.hello === null)
           return gate.refusedLink(refusal.address, refusal.message);
         if (isDue([refusal.by, refusal.code, refusal.dialled, refusal.hello?.memberId].join()))

@@ -21,7 +21,7 @@ export interface Plugin<S> {
   /** The addresses on which the plugin will listen. */
   readonly addresses: readonly ListenAddress[];
   readonly bootstrap: BootstrapRules;
-  /** Protects the links in place of the cluster key. */
+  /** The TLS settings for links between members, if they use certificates instead of the cluster key. */
   readonly peerTls: LinkTls | null;
   beforeDirectoryOpens(parts: DirectoryParts): Promise<void>;
   /** Runs under the directory's lock, before the member listens. */

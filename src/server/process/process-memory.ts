@@ -16,7 +16,9 @@ export function availableBytes(): number {
   return allowedBytes(process.constrainedMemory(), totalmem());
 }
 
-/** `constrained` is 0 or a huge number if there is no limit. */
+/**
+ * The smaller of the container's memory limit and the machine's memory. Without a limit, `constrained` is 0 or huge.
+ */
 export function allowedBytes(constrained: number, total: number): number {
   return constrained > 0 ? Math.min(constrained, total) : total;
 }

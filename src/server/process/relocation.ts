@@ -1,6 +1,6 @@
 import { podPlaceIn } from "../../net/resolver-files.ts";
 
-/** POD and SERVICE, then NAMESPACE.svc.DOMAIN, then the port. */
+/** Splits POD.SERVICE.NAMESPACE.svc.DOMAIN:PORT into the pod, the Service, the rest of the host name, and the port. */
 const POD_ADDRESS = /^([^.]+)\.([^.]+)\.([^.]+\.svc\..+)(:\d+)$/;
 
 /**

@@ -52,7 +52,7 @@ export async function runNodeProcess(
   const stopWith = (exitCode: number): void => {
     if (stopping.signal.aborted) return;
     stopping.abort();
-    // A failed start is reported below.
+    // Stop the node once it has started. Ignore a failed start here, because the `catch` below handles it.
     void started.then(
       (node) => exitAfter(node, exitCode),
       () => {},
@@ -74,7 +74,7 @@ export async function runNodeProcess(
       stopWith(RESTART_EXIT_CODES[cause]);
     });
   } catch (error) {
-    // Nothing else keeps the process alive: it exits by itself, after the caller has handled the error.
+    // Stop reading standard input, so that the process exits by itself once the caller has handled the error.
     if (options.stopWithParent) process.stdin.pause();
     if (stopping.signal.aborted && error instanceof SynodError && error.code === "SYNOD_ERR_STOPPING") return;
     throw error;

@@ -11,7 +11,7 @@ import { type RunningMember, startMember } from "./start.ts";
 export interface StoreOptions extends MemberOptions {
   /** How long the history of keys is kept, in minutes. Default: 60. */
   readonly historyMinutes?: number;
-  /** Replaces `historyMinutes`. */
+  /** How much history of keys to keep before compaction. If set, it overrides `historyMinutes`. */
   readonly retention?: Retention;
 }
 

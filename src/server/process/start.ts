@@ -191,7 +191,8 @@ class MemberProcess<S extends MemberService> {
       await this.#plugin?.listen();
       await this.#beginUnlessFenced();
     } catch (error) {
-      // End bootstraps before stopping the member: a request for one can create the member once any port is open.
+      // Refuse bootstrap requests first. A port may be open already, so one could create the member during this
+      // cleanup.
       await this.#service.endBootstraps();
       await this.#service.member?.stop();
       this.#stopCollecting();

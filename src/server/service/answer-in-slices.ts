@@ -10,12 +10,18 @@ import type { Steps } from "../../store/steps.ts";
 const MS_PER_ANSWER = 0.004;
 const MS_PER_ITEM = 0.001;
 const MS_PER_BYTE = 2e-6;
-/** A list of this size counts as one step, so that a few large values make a read expensive, as many small ones do. */
+/**
+ * A read yields to the scheduler once per this many bytes of its list, so that a few large values count as expensive,
+ * as many small ones do.
+ */
 const BYTES_PER_STEP = 256 * 1024;
-/** An answer of this size is heavy work, even if it is a single value. */
+/** A response above this size marks its connection as heavy for the scheduler, even if it is a single value. */
 const HEAVY_BYTES = 64 * 1024;
 
-/** Answers a query in the time slices of its job. It looks at `member` when the read begins, which may be much later. */
+/**
+ * Answers a query in time slices, so that a large read cannot block the event loop. `member.state` is fetched only when
+ * the scheduler starts the read, which may be much later.
+ */
 export function answerInSlices(
   job: Job,
   member: { readonly state: StoreState; readonly logTimeMs: number },
@@ -29,8 +35,8 @@ function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   const result = yield* steps;
   const bytes = answerBytes(result);
   const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
-  // A range query has already yielded while it scanned. Lists of leases or of a lease's keys are built in one step, so
-  // the memory of their objects counts here too.
+  // For a list of leases or of a lease's keys, count the memory of its objects too. Such a list is built in one step,
+  // whereas a range query has already yielded to the scheduler while it scanned.
   const heldBytes = result.type === "range" ? bytes : bytes + items * ITEM_OBJECT_BYTES;
   if (items > 1 || result.more) for (let left = heldBytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
   if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.taskQueue);

@@ -5,7 +5,7 @@ import { holdsCommands } from "../../paxos/value.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Position } from "../../store/position.ts";
 
-/** A page ends once it has reached one of these sizes (rule 26, bounded work). */
+/** The size limits of one page of the log that is served to an archiver (rule 26, bounded work). */
 const PAGE = { bytes: 3 * 1024 * 1024, entries: 8_192 };
 const STEP = { bytes: 1024 * 1024, entries: 1_024 };
 /** How many pages may be read at once. It is small, because a page's memory is charged only once it is complete. */
@@ -22,7 +22,10 @@ export class LogTail {
     this.#member = member;
   }
 
-  /** Call this after a linearizable read. Otherwise a member that lags would report a fork, or nothing new. */
+  /**
+   * Reads a page of applied log entries for an archiver. Call it after a linearizable read, because a lagging member
+   * would otherwise report a fork, or nothing new.
+   */
   async read(after: Position | null): Promise<Read> {
     const { state } = this.#member;
     const { positions } = this.#member.applier;

@@ -296,7 +296,7 @@ export class MemberService<M extends Member = Member> implements Service {
     });
   }
 
-  // The calls of the store. `StoreService` serves them.
+  // Stubs for the calls of the key-value store, which other state machines lack. `StoreService` overrides them.
 
   write(_command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
     done(this.#noStore());

@@ -42,7 +42,7 @@ export class RecentEvents {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** The list may hold up to twice the capacity, so that it need not be trimmed on every event. */
+  /** The newest `capacity` events. `#events` may hold twice as many, so that it need not be trimmed on every event. */
   #kept(): ServiceEvent[] {
     return this.#events.slice(-this.#capacity);
   }

@@ -17,7 +17,7 @@ import { MemberService, type ServiceParts } from "./member-service.ts";
 import { ArchiveService } from "./archive-service.ts";
 
 const WATCHES_QUEUE = new TaskQueue("watches");
-/** A busy cluster can compact early many times a second, so the log says it only at this interval. */
+/** The least time between two warnings that history was compacted early, which can happen many times a second. */
 const RETENTION_WARNING_MS = 60_000;
 
 /** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */

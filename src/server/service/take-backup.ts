@@ -4,7 +4,7 @@ import { type BackupFacts, backupBytes } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 
-/** A backup waits for an entry that is only partly applied. These are the poll interval and the timeout. */
+/** The poll interval and the timeout with which a backup waits until a partly applied log entry is complete. */
 const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 

@@ -50,12 +50,12 @@ async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOf
     [memberLabels(name), backupLabels(name)].map((each) => target.list<V1Pod>("Pod", each)),
   );
   const pods = all.flat().filter(({ metadata }) => metadata?.labels?.[JOB_LABEL] !== cluster);
-  // Throws if another run has finished the recovery meanwhile, in which case these pods would be the new members.
+  // `read` throws if another run has finished the recovery meanwhile. We would otherwise delete the new members' pods.
   await target.read();
   for (const { metadata: { name: pod = "", uid = "" } = {}, spec } of pods) {
     if (nodesOff.includes(spec?.nodeName ?? "")) await client.delete(target.at("Pod", pod), { uid }, "Background", 0);
   }
-  // Only pods on the members' volumes matter. An archiver on a dead node would never end.
+  // Wait only for pods that mount a member's volume, because an archiver's pod on a dead node would never end.
   const left = pods
     .filter(({ spec }) => spec?.volumes?.some((volume) => volume.name === DATA_CLAIM))
     .filter((pod) => !["Succeeded", "Failed"].includes(pod.status?.phase ?? ""));

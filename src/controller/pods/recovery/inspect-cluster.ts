@@ -42,7 +42,7 @@ export async function inspectCluster(target: Target): Promise<Inspection> {
 
 async function ask({ config, namespace }: Target, calls: MemberCalls, pod: string): Promise<Answer | null> {
   const tunnel = await PodTunnel.open(config, namespace, pod, MEMBER_PORT);
-  // Use the client for changes, which has a longer timeout: that of `calls.status` is too short for a port-forward.
+  // Ask through `calls.changes` for its longer timeout. That of `calls.status` is too short for a port-forward.
   const answer = await calls
     .changes(tunnel.url)
     .status()

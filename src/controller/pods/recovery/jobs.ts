@@ -35,7 +35,7 @@ export async function replaceVolume(
   const { cluster: id, kept, archive, replaces, compared } = recovery;
   const cluster = await target.read();
   const task = { step, data: DATA_DIR, cluster: id, kept } as const;
-  // This address may assume the wrong cluster DNS domain. If so, the controller corrects it later.
+  // The new member's address may have the wrong Kubernetes DNS domain. If so, the controller corrects it later.
   const self = { name: podName(target.name, ordinal), address: memberAddress(cluster, ordinal) };
   const first = { ...self, replaces, compared, ...(archive && { archive: pointIn(cluster, archive) }) };
   const work = ordinal === recovery.first ? { task: { ...task, first }, place: archive } : { task };

@@ -15,8 +15,8 @@ import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
 
 /**
- * If a recovery is older than this and its new cluster runs, the same command no longer counts as resuming it. The user
- * may just as well want a new recovery.
+ * Repeating a command resumes its recovery. But if that is older than this and its new cluster runs, the command is
+ * refused without --start-over, because the user may mean a new recovery.
  */
 const REPEAT_MS = 3_600_000;
 
@@ -38,7 +38,7 @@ export interface Volume extends InspectedClaim {
 export interface Volumes {
   readonly usable: readonly Volume[];
   readonly lost: readonly Volume[];
-  /** The nodes on which Kubernetes cannot stop a member. */
+  /** The nodes that are down, so that Kubernetes cannot stop their pods. The recovery deletes those pods by force. */
   readonly nodesOff: readonly string[];
 }
 
@@ -90,7 +90,7 @@ export function repeated(
   );
 }
 
-/** The progress of the new cluster, or null once its status says that it is ready. */
+/** A progress message while the recovered cluster regains its members, or null once its status is Ready. */
 export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): string | null {
   if (status?.clusterId !== cluster) return "waiting for the controller";
   const [ready, degraded, reconciling] = ["Ready", "Degraded", "Reconciling"].map((type) =>
@@ -117,7 +117,7 @@ function isSound({ cluster, fence, role }: Answer): boolean {
   return cluster !== null && fence === null && role !== "removed";
 }
 
-/** Tells the volumes that a job can reach from those that the new cluster must do without. */
+/** Splits the members' volumes into those that a recovery job can mount and those that count as lost. */
 export function sortVolumes({ cluster, pods, claims, nodes, answers }: Inspection, request: Request): Volumes {
   const { nodesOff: named = [], without = [] } = request;
   const nodeOfPod = (name: string): string | null => pods.find((pod) => pod.name === name)?.node ?? null;
@@ -176,19 +176,19 @@ export function requireLostQuorum({ cluster, pods, answers }: Inspection, { node
     );
 }
 
-/** The directory that holds the most of the cluster's log. */
+/** Picks the member to recover from: the one whose data directory holds the most of the cluster's log. */
 export function bestSurvivor(found: Inspection, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
   const present = named.filter((each) => each.cluster === presentCluster(found));
-  // Also consider volumes of another cluster with higher revisions, which an abandoned recovery leaves behind. They may
-  // hold the best state, or only an early restore point.
+  // Also consider volumes with another cluster id and a higher revision, which an abandoned recovery leaves behind.
+  // They may hold the best state or only an early restore point, so the user must then choose.
   const own = named.filter(
     (each) => present.includes(each) || present.every(({ revision }) => revision < each.revision),
   );
   if (own.length > 1 && own.some((each) => each.forked || each.cluster !== own[0]?.cluster))
     throw badRequest("The volumes hold different logs, so none is the newest. Choose a member with --from.");
   const chosen = Math.max(...own.map(({ knownChosen, intactSlot }) => Math.min(knownChosen, intactSlot)));
-  // A deposed leader can have the longest log, full of entries that were never chosen. So the round comes first.
+  // Sort by ballot round before log length, because a deposed leader can have a long log of entries never chosen.
   const [best] = own
     .filter(({ intactSlot }) => intactSlot >= chosen)
     .sort((a, b) => b.round - a.round || b.intactSlot - a.intactSlot || a.risks.length - b.risks.length);
@@ -235,8 +235,9 @@ export function archiveFor(
 }
 
 /**
- * The ordinal that gets a restored state. A job that mounts the archive's volume may be bound to `node`. If no member
- * has its volume there, a new claim gets the state. The controller later removes that member if it is one too many.
+ * Chooses the ordinal whose volume gets the restored state. If the archive's volume ties the restore job to `node`,
+ * that is a member on this node, or else an unused ordinal with a new claim. The controller later removes a surplus
+ * member.
  */
 export function firstOrdinal({ usable }: Volumes, node: string | null): number {
   const near = usable.find((volume) => node === null || volume.node === node);
@@ -255,7 +256,7 @@ export function rulesToAdopt(cluster: PaxosCluster, archived: ArchiveReport["rul
   return isDeepStrictEqual(rules, rulesOnKubernetes(accessRules(cluster))) ? undefined : rules;
 }
 
-/** Whether a plan that was made for one inspection is still right for another. */
+/** Whether a recovery that was planned for the cluster as it was `before` is still right `now`. */
 export function isUnchanged(before: Inspection, now: Inspection, request: Request): boolean {
   const gist = (inspection: Inspection): unknown => {
     const { usable, lost, nodesOff } = sortVolumes(inspection, request);

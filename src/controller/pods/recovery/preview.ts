@@ -126,7 +126,8 @@ async function compareArchive(
       checkArchive(target, id, archiveFor(cluster, { point }), report),
     );
     const newer = `The archive is newer than ${best.member}: it has ${describe(end)}. ${restoreCommand(cluster)} would lose less.`;
-    // Revisions can be compared across clusters, because a restored cluster starts above those of its ancestors.
+    // Warn if the archive is ahead of the best volume. Their revisions are comparable even if their clusters differ,
+    // because a restored cluster starts above the revisions of its ancestors.
     const risks = [...(end.revision > best.revision ? [newer] : []), ...end.warnings];
     return { risks, ...(end.compared && { compared: end.compared }) };
   } catch (error) {

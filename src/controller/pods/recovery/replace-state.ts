@@ -50,7 +50,7 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   await progress("growing the cluster", (report) =>
     target.until(report, async (now) => growth(now, recovery) ?? unconfirmed(await inspectCluster(target), recovery)),
   );
-  // Remove the plan, so that a later recovery does not resume it. The status now holds everything that must last.
+  // Remove the recovery annotation, so that a later command does not resume this finished recovery.
   await target.record(null);
   say((await target.read()).spec.replicas === 0 ? "Raise spec.replicas to start it." : "All members are ready.");
 }

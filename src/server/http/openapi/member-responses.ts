@@ -26,7 +26,8 @@ import {
 } from "../../../base/input/checks.ts";
 import { readOrigin, readMemberId } from "../../../engine/storage/directory/origin.ts";
 
-// Responses are described with the same checks as requests, so the compiler compares them with their types.
+// The OpenAPI schemas of responses. They are written as input checks, so that the compiler compares them with their
+// types.
 
 const number = matching<number>("a number", Number.isFinite, { type: "number" });
 
