@@ -18,7 +18,10 @@ export interface Leader {
   readonly ballot: string;
   /** When this command learned of the election, by its own clock, because the member's clock may differ. */
   readonly atMs: number;
-  /** When this leader stepped down. Absent if it sent no `steppedDown` event, for example because it was killed. */
+  /**
+   * When this leader stepped down. Absent if no `steppedDown` event arrived before the next leader was ready, for
+   * example because it was killed.
+   */
   untilMs?: number;
 }
 

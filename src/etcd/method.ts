@@ -171,7 +171,8 @@ class OneRequest<Request> implements Stream<Request> {
     if (this.#bytes !== null) return;
     this.#bytes = bytes;
     const context = this.#context;
-    // End the job at once to free its scheduler seat, because a slow client can keep the call open much longer.
+    // Tell the scheduler as soon as the handler finishes, so that the next expensive request can run. A slow client can
+    // keep the call open much longer.
     const failed = (error: unknown): void => {
       context.job.end();
       fail(context, error);

@@ -98,7 +98,7 @@ export class LeadershipTransfer {
   /**
    * If `request` would remove this leader, starts a leadership transfer and returns `notLeader`, so that the next
    * leader makes the change. If no voter can take over, returns `noSuccessor` unless forced, because the others might
-   * be unable to elect a leader. Null means that the request may proceed.
+   * be unable to elect a leader. Null leaves the request to the usual checks, for example on the only voter.
    */
   beforeChange(leader: Leader, request: ChangeRequest): ChangeFailure | null {
     const { change, force } = request;

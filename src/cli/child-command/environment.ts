@@ -1,4 +1,4 @@
-/** Where the environment of commands differs from that of this process. */
+/** Overrides of `process.env` for the child commands that synod runs. `undefined` removes a variable. */
 const differences: Record<string, string | undefined> = {};
 
 /** Sets a variable of this process, or removes it. The commands that synod runs still get the original. */

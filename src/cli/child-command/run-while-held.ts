@@ -7,8 +7,9 @@ import { findTerminal } from "./terminal.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * The watchdog kills the child command when this fraction of the lock's TTL has passed since the last renewal was sent.
- * That is halfway between `KeptLease` reporting the loss and another process being able to take the lock.
+ * After each renewal, the watchdog is set to kill the child command once this fraction of the lock's remaining time has
+ * passed. That is about halfway between `KeptLease` reporting the loss and another process being able to take the
+ * lock.
  */
 const KILL_AFTER = 0.925;
 const END_WITHIN = 1 / 2;

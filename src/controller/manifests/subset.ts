@@ -85,7 +85,10 @@ function* compareList(
   }
 }
 
-/** Compares an element with the live element that has the same key. If there are several, one match is enough. */
+/**
+ * Compares an item of a list in the desired manifest with the item in Kubernetes whose field `key` has the same value.
+ * If several have it, one match is enough.
+ */
 function* compareElement(
   element: unknown,
   live: readonly unknown[],

@@ -17,7 +17,10 @@ export class BoxOffice {
   /** The customer who has booked the seat, if a stale read has since reported it as free. */
   overlooked: string | null = null;
   #owner: string | null = null;
-  /** The reads that began after somebody was told that they have the seat. */
+  /**
+   * The ids of reads that began after a customer's booking of the last seat was confirmed. Such a read is stale if it
+   * finds the seat free.
+   */
   readonly #lateReads = new Set<number>();
 
   hear(note: Note, cluster: ScenarioCluster): void {

@@ -33,7 +33,10 @@ const ROOMY_SHARE = 0.8;
 const MIN_HISTORY_SHARE = 0.1;
 /** Once the state takes this share, even the newest history is compacted. */
 export const TIGHT_SHARE = 0.95;
-/** A compaction frees this share of the quota more than it must, so that not every write needs another compaction. */
+/**
+ * A compaction frees extra room, so that not every write needs another one: this share of the state size that both
+ * memory and disk allow.
+ */
 const STEP_SHARE = 0.02;
 
 /**
