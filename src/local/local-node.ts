@@ -1,6 +1,6 @@
 import type { NodeState } from "./child-node.ts";
 
-/** One node of a local cluster: its process, addresses and state. */
+/** The process, addresses and state of one node of a local cluster. `PodNodes` describes a pod in the same way. */
 export interface LocalNode {
   readonly name: string;
   /** Null if no process is running. */

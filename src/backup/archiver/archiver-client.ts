@@ -14,7 +14,10 @@ import type { Position } from "../../store/position.ts";
  * member thus uses only one of the five seconds within which a write must be archived.
  */
 const PATIENCE_MS = 1_000;
-/** Idle timeouts: a download of the log or of a backup fails if the member sends nothing for this long. */
+/**
+ * Timeouts: a download of the log or of a backup fails if the member sends nothing for this long. The archiver's
+ * reports to the cluster use the timeout `log` too.
+ */
 const SILENCE_MS = { log: 5_000, backup: 30_000 };
 /** Even a single endpoint is tried this often, because a load balancer may lead to another member each time. */
 const MIN_ATTEMPTS = 3;

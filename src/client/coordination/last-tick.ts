@@ -34,7 +34,10 @@ export interface TickRecord extends Attempt {
 /** The times of the first and the last of some ticks that follow each other. */
 type Series = readonly [first: number, last: number];
 
-/** How long to wait for a finished job's outcome to be stored. Less than the 30 s that a pod gets to shut down. */
+/**
+ * How long a caller waits for `saveLate` to store a finished job's outcome, after the first attempt has failed. It is
+ * less than the 30 s that a pod gets to shut down.
+ */
 export const RECORD_MS = 20_000;
 /**
  * How many series a record keeps. Beyond that, the oldest two are joined, and the ticks between them count as begun.

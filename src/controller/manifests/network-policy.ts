@@ -98,8 +98,8 @@ function egressToMembers({ metadata }: PaxosCluster): V1NetworkPolicyEgressRule[
 function clientsAndMonitoring(cluster: PaxosCluster, prometheus: readonly V1NetworkPolicyPeer[]): IngressRule[] {
   const { networkPolicy, security, etcd, service } = cluster.spec;
   const { clients, monitoring = prometheus } = networkPolicy ?? {};
-  // Allow any source if the Service is exposed outside Kubernetes. Clients then arrive with their own address, a node's
-  // or the load balancer's, and no selector matches all of these.
+  // Without `networkPolicy.clients`, allow any source if the Service is exposed outside Kubernetes. Clients then arrive
+  // with their own address, a node's or the load balancer's, and no selector matches all of these.
   if (clients === undefined && (service?.type ?? "ClusterIP") !== "ClusterIP")
     return [toMembers([]), ...(etcd === undefined ? [] : [toMembers([], ETCD_PORT)])];
   // Also admit the cluster's own namespace for anonymous clients, which no access rule names, and for etcd clients,

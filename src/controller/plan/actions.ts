@@ -112,7 +112,7 @@ export type Action =
 /** The outcome of one pass. */
 export interface Plan {
   readonly actions: readonly Action[];
-  /** The problems to report as Events. Each reason is reported once, and again only if it clears and then recurs. */
+  /** The Events to record, both Normal and Warning. A reason is reported again only if it clears and then recurs. */
   readonly notices: readonly Notice[];
   /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;

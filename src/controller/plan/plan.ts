@@ -97,8 +97,8 @@ function planCluster(clusterState: ClusterState): Plan {
 function reportOnly(clusterState: ClusterState): Plan {
   const problems = problemsOf(clusterState);
   return {
-    // Even for a paused cluster, update the owner references and the labels that keep Argo CD from deleting claims.
-    // Stale ones could get data deleted later.
+    // Even for a paused cluster, keep the owner references up to date, and also the labels and annotations that protect
+    // claims from Argo CD. Stale ones could get data deleted later.
     actions: [...planProtection(clusterState), ...planOwners(clusterState), ...planLeaderLabel(clusterState)],
     notices: warnings(clusterState.observed, problems),
     status: planStatus(clusterState, { progress: BLOCKED, problems }),

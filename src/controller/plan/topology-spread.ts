@@ -19,8 +19,8 @@ interface WeakSpot {
 }
 
 /**
- * The condition Spread: whether the quorum survives the loss of a zone or node. It is false only if a better placement
- * exists. Null for a stopped cluster.
+ * The condition Spread. It is false only if the loss of one zone or node would take the quorum, and a better placement
+ * would avoid that. Null for a stopped cluster.
  */
 export function spreadOf(layout: Layout): Verdict | null {
   const { replicas } = layout.cluster.spec;

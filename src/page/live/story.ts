@@ -1,6 +1,6 @@
 import type { LiveNode } from "./live-state.ts";
 
-/** What the page measured in a change of leader: how long writes paused, and whether any were lost. */
+/** The page's measurements of a change of leader: how long writes paused, and whether any were lost. */
 export interface Proof {
   /** The longest time between two confirmed writes. */
   readonly gapMs: number;
@@ -56,7 +56,7 @@ export function needsProof({ leader, fallen, proof }: Story): boolean {
 
 const FALLS: Readonly<Record<string, string>> = { running: "lost the lead", paused: "froze", stopped: "stopped" };
 
-/** The headline about the cluster, such as "n1 died. Who takes over?", and a detail. Claims only what was measured. */
+/** A headline about the cluster's state, and a line of detail. Both claim only what the page has measured. */
 export function tell({ leader, fallen, proof }: Story, nodes: readonly LiveNode[]): [sentence: string, detail: string] {
   if (lacksMajority(nodes))
     return [

@@ -9,7 +9,10 @@ import type { Route } from "./routes.ts";
 /** The page that teaches Paxos, and the slides of the talk about it. */
 export type PageFile = "page.html" | "talk.html";
 
-/** The web page's headers. They let it talk only to this server, and let only its own presenter window frame it. */
+/**
+ * The web page's headers. They let it talk only to this server. Only pages of the same origin may show it in a frame,
+ * as the talk's presenter window does.
+ */
 const HEADERS = {
   "content-type": "text/html; charset=utf-8",
   "content-encoding": "gzip",

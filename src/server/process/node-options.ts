@@ -10,7 +10,7 @@ export interface MemberOptions {
   readonly name: string;
   /** The data directory, created if missing. */
   readonly data: string;
-  /** If set, the start fails unless the data directory exists and belongs to the member `id`, or to any member. */
+  /** If set, the start fails unless the data directory exists. With an `id`, it must also hold that member's data. */
   readonly reopens?: { readonly id: string } | "anyMember";
   /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
   readonly listen?: string;

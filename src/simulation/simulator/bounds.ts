@@ -17,7 +17,10 @@ export interface Bounds {
   readonly stallMs: number;
   /** How much later than its TTL a lease may end. */
   readonly lateLeaseMs: number;
-  /** If no log entry is applied for this long, the checker assumes an outage. It allows for slow disks and links. */
+  /**
+   * The checker assumes an outage after this long with neither an applied log entry nor an idle leader (see
+   * `leaderRests`). The time allows for slow disks and links.
+   */
   readonly silentMs: number;
   /** A request at a member of a working quorum succeeds within this time. */
   readonly requestMs: number;

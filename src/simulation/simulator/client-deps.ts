@@ -5,7 +5,7 @@ import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Violation } from "../scenario/violation.ts";
 import type { Journal } from "./coordination/journal.ts";
 
-/** What the simulator provides to each simulated client: time, random numbers and access to the cluster. */
+/** The dependencies of each simulated client: time, random numbers and access to the cluster. */
 export interface ClientDeps {
   readonly random: SeededRandom;
   readonly journal: Journal;

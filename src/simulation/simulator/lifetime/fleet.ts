@@ -110,7 +110,7 @@ export class Fleet implements Surroundings {
     return this.world.run(this.world.nowMs + ms);
   }
 
-  /** Lets a random simulated time pass, from a few milliseconds to 15 s. */
+  /** Lets a random simulated time of up to 15 s pass. */
   passSomeTime(): Promise<void> {
     const { random } = this.world;
     return this.pass(random.pick([50, 2_000, 5_000, 15_000]) * random.next());
