@@ -46,9 +46,9 @@ export class LeaderMonitor {
   }
 
   /**
-   * The error for a call that fails for lack of a leader. etcd's "no leader" makes the Go client abandon its watches.
-   * So a call gets it only if it asked for it (`WithRequireLeader`), and only once this member has had a leader,
-   * because etcd would not serve before that. Other calls get a plain `UNAVAILABLE`.
+   * The error for a watch stream, or a call that requires a leader, when there is no leader. etcd's "no leader" makes
+   * the Go client abandon its watches. So a call gets it only if it asked for it (`WithRequireLeader`), and only once
+   * this member has had a leader, because etcd would not serve before that. Otherwise it gets a plain `UNAVAILABLE`.
    */
   errorFor(call: Call): EtcdError {
     if (this.#hadLeader && requiresLeader(call)) return etcdError("no leader");

@@ -133,7 +133,10 @@ export class PaxosCore {
   readonly #transfer: LeadershipTransfer;
   readonly #diskStall: DiskStall;
   readonly #chosenStall: ChosenStall;
-  /** The WAL keeps the entries above this slot for lagging peers, despite snapshots; null if it keeps none. */
+  /**
+   * The WAL keeps the entries above this slot for lagging peers and backup archivers, despite snapshots; null if it
+   * keeps none.
+   */
   #keptAbove: Slot | null = null;
 
   constructor(options: CoreOptions) {

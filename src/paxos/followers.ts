@@ -117,7 +117,10 @@ export class Followers {
     return best?.peer ?? null;
   }
 
-  /** Whether `one` is a better next leader than `other`: it has more of the log or, in a tie, votes faster. */
+  /**
+   * Whether `one` is a better next leader than `other`: it has less of the log to fetch or apply or, in a tie, votes
+   * faster.
+   */
   #servesSooner(one: Progress, other: Progress): boolean {
     const { behind, timeouts } = this.#context;
     if (one.lags !== other.lags) return other.lags;

@@ -60,8 +60,8 @@ export type Input =
   /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
   /**
-   * Reports that the WAL keeps the entries above slot `above` for lagging peers, even if a snapshot covers them. Null
-   * if it keeps none.
+   * Reports that the WAL keeps the entries above slot `above` for lagging peers and backup archivers, even if a
+   * snapshot covers them. Null if it keeps none.
    */
   | { readonly type: "logKept"; readonly above: Slot | null }
   /** The size of the chosen entries that are not applied yet. While it is large, the core fetches no more. */

@@ -12,7 +12,8 @@ import { TransferBackOff } from "./transfer-back-off.ts";
 
 /**
  * How long a leader waits before it asks the same voter to take over again, when it is being removed or its disk lags.
- * This equals the time for which a membership change is retried, so one removal asks each voter at most once.
+ * The wait doubles with each further attempt. It starts at the shortest timeout of a membership change, so with fast
+ * disks and links, one removal asks each voter at most once.
  */
 const HANDOVER_BACK_OFF_MS = 10_000;
 

@@ -13,8 +13,8 @@ const MAX_DISK_WAIT_MS = 6_000;
 /** A heartbeat may be this many round trips late before its sender counts as lost. */
 const LATE_ROUND_TRIPS = 3;
 /**
- * A disk counts as stalled after this multiple of its slowest recent sync. The margin allows for starting a new WAL
- * segment, which takes several syncs.
+ * A disk counts as stalled after this multiple of its slowest recent sync, but not before `Timings.diskStallMs`. The
+ * margin allows for starting a new WAL segment, which takes several syncs.
  */
 const LATE_SYNCS = 4;
 

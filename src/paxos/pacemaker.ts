@@ -93,8 +93,8 @@ export class Pacemaker {
   startPreVote(): void {
     const { proposer, acceptor, learner, election, diskStall } = this.#parts;
     const { configuration, self } = this.#context;
-    // Do not campaign if the disk has failed (`fenced`) or is stalled. The new ballot would not become durable in time,
-    // and a much later prepare would only disrupt the cluster.
+    // Do not campaign if this member is fenced (it may not vote), or if its disk is stalled. On a stalled disk, the new
+    // ballot would not become durable in time, and a much later prepare would only disrupt the cluster.
     if (this.#context.fenced || diskStall.isStalled()) return election.lost("soon");
     if (!isVoter(configuration, self)) {
       learner.catchUp.contactVoters(acceptor.promised);

@@ -308,8 +308,8 @@ export class Replication {
   }
 
   /**
-   * Tells the followers which slots are chosen. Where possible it uses an accept without values, because that needs no
-   * reply, unlike a heartbeat.
+   * Tells the followers which slots are chosen. Where possible it uses an accept without values, because followers
+   * reply to every heartbeat, but to an empty accept only while an earlier slot is unchosen.
    */
   #announce(): void {
     if (!this.#savesHeartbeats) return void this.heartbeat();

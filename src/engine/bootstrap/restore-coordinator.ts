@@ -81,8 +81,8 @@ export class RestoreCoordinator {
   }
 
   /**
-   * Asks the peers once whether another cluster runs there. If none does, `holds` becomes false and the caller starts
-   * the member. Errors are ignored here, because `run` reports them.
+   * Asks the peers once whether another cluster runs there. If all members of the restore answer and no peer objects,
+   * `holds` becomes false and the caller starts the member. Errors are ignored here, because `run` reports them.
    */
   async askOnce(): Promise<void> {
     if (this.holds) await this.#release(async () => {}).catch(() => {});

@@ -24,7 +24,7 @@ export const WAITS = {
    */
   request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
   /**
-   * How far the leader's log time (the clock for leases) may run ahead of what a quorum has confirmed. A confirmation
+   * The largest lead of the leader's log time (the clock for leases) over what a quorum has confirmed. A confirmation
    * can take one commit, and the next one starts a bit later.
    */
   logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },

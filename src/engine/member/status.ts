@@ -98,7 +98,7 @@ export class MemberStatus {
   /** The member's data can no longer be trusted; see `FenceKind`. Later calls do not change the reason. */
   enterFence(cause: Fence, restartMayHelp = false): void {
     if (this.has("fenced") || this.has("stopping")) return;
-    // If the log has forked, record the fence as `forked` whatever its cause. That kind keeps the data directory, with
+    // If the log has forked, record a `corrupt` or `copied` fence as `forked`. That kind keeps the data directory, with
     // this side of the fork, from being deleted automatically.
     this.#fence = this.has("forked") && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
     this.#change(null, "fenced", restartMayHelp);

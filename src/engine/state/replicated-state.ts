@@ -150,7 +150,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
 
   /**
    * Hashes the command's code and its bytes from `bodyStart` on. The digest tells a retry from a different request that
-   * reuses the same session token.
+   * reuses the same session token or idempotency key.
    */
   protected digest(command: Uint8Array, bodyStart: number, code = command[0] ?? 0): Digest {
     this.#digested = true;

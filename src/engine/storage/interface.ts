@@ -115,8 +115,8 @@ export interface Storage extends MemberDirectory {
  */
 export interface Progress {
   /**
-   * How far each peer's WAL is known to reach (see `Boot`), as opaque JSON. Starts as the last saved value, or null if
-   * that is lost.
+   * The WAL record numbers that this member and each peer are known to have reached (see `Boot`), as opaque JSON.
+   * Starts as the last saved value, or null if that is lost.
    */
   peers: unknown;
   /** The newest state hash that a majority has confirmed, as opaque JSON. */

@@ -466,7 +466,7 @@ export class Transport {
   #onEnded(connection: Connection, received: number, reason: string): void {
     const peer = this.#connections.get(connection) ?? null;
     // The close code `copied` says that another process runs with our member id, and makes this member stop voting. So
-    // trust it only from an authenticated peer.
+    // if the cluster has keys, trust it only from a peer that has proved that it holds one.
     const code = received === CLOSE.copied && !connection.proven ? CLOSE.unproven : received;
     this.#connections.delete(connection);
     if (peer === null) return;

@@ -4,7 +4,10 @@ import type { Kind } from "./go-values.ts";
 export interface EtcdOption {
   readonly kind: Kind;
   readonly treatment: "honoured" | "needless" | "refused";
-  /** The option's help text: its effect, or why it has none, or why it is refused. */
+  /**
+   * The text for startup messages and the reference page: the option's effect, or why it has none, or why it is
+   * refused.
+   */
   readonly text: string;
   /** Values with which even a refused option is accepted, such as "false". The empty text always is. */
   readonly harmless: readonly string[];

@@ -33,7 +33,8 @@ export function checkRoom(list: readonly Listed[], asLearner: boolean, { maxLear
 
 /**
  * etcd's `--strict-reconfig-check` for `member add`: throws unless a quorum remains even if the new member never
- * starts. In synod an unstarted member has no vote, but tools rely on this refusal to add one member at a time.
+ * starts. A cluster with one voter is exempt. In synod an unstarted member has no vote, but tools rely on this refusal
+ * to add one member at a time.
  */
 export function checkQuorum(list: readonly Listed[], asLearner: boolean, isUp: (member: Listed) => boolean): void {
   const planned = list.filter((each) => !isLearner(each)).length;

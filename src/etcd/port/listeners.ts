@@ -4,8 +4,8 @@ import { parseHostPort } from "../../net/host-port.ts";
 import { nameOf, type ListenAddress } from "../../net/listen.ts";
 
 /**
- * Where to serve etcd's clients. Each option is a comma-separated list of host:port, or of URLs with the scheme http,
- * https, unix or unixs.
+ * The addresses on which to serve etcd's clients. Each option is a comma-separated list of host:port, or of URLs with
+ * the scheme http, https, unix or unixs.
  */
 export interface ListenerOptions {
   /** The addresses for etcd's API. Without it, the member does not serve that API. */

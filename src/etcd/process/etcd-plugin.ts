@@ -23,9 +23,9 @@ export interface EtcdPlugin extends Plugin<StoreService> {
 }
 
 /**
- * Creates the plugin that adds etcd's API to a member. Every member gets it, because any leader must maintain the
- * member attributes, such as client URLs. The code of the etcd port is loaded only if the member serves that port.
- * Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
+ * Creates the plugin that adds etcd's API to a member. `startNode` adds it even without an etcd port, because any
+ * leader must maintain the member attributes, such as client URLs. The code of the etcd port is loaded only if the
+ * member serves that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
  */
 export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;

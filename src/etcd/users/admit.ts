@@ -5,8 +5,8 @@ import type { CallContext } from "../call-context.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 
 /**
- * Who may call a method. `named` admits all users, and also client certificates whose common name is not a user, such
- * as those of health checks.
+ * The principals that may call a method. `named` admits all users, and also client certificates whose common name is
+ * not a user, such as those of health checks.
  */
 type Audience = "anyone" | "named" | "users" | "root";
 
@@ -58,8 +58,8 @@ export function restricted(method: Method): Method {
       return new WaitingCall(context, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
     const inDoubt = callAuth.hasInvalidToken || (enabled && method.streams);
-    // A watch also waits while the member starts or has no leader. It proceeds even if catching up fails, because the
-    // Go client abandons a watch that gets "no leader".
+    // A watch also waits while the member starts or has no leader. It proceeds even if catching up times out or finds
+    // no leader, because the Go client abandons a watch that gets "no leader".
     if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))
       return new WaitingCall(context, serveNow, member.catchUpIfPossible());
     return inDoubt && member.hasLeader ? new WaitingCall(context, serveNow, member.catchUp()) : serveNow(context);

@@ -11,7 +11,10 @@ export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
 const CONNECTION_BYTES = 8 * 1024;
 /** The memory of the JavaScript objects that wrap one chunk of data, however short the chunk is. */
 export const CHUNK_BYTES = 512;
-/** A connection that holds no more than this always gets memory, so probes and lease renewals get through. */
+/**
+ * A request always gets memory if its connection then holds no more than this, so probes and lease renewals get
+ * through.
+ */
 const MODEST_BYTES = 128 * 1024;
 
 /** The fraction of the memory limit that unauthenticated clients may use: normally, and while memory is full. */

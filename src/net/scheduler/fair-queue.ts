@@ -7,8 +7,8 @@ export interface Competitor {
 }
 
 /**
- * How far before the queue's virtual clock a competitor starts after being idle. It is more than a time slice, so that
- * this competitor runs before those that are already waiting.
+ * A competitor that was idle starts up to this long before the queue's virtual clock. That is more than a time slice,
+ * so that this competitor runs before those that are already waiting.
  */
 const HEAD_START_MS = 1;
 

@@ -13,7 +13,10 @@ export interface Validity {
 
 type Certificate = Validity & { readonly pair: CertifiedKey };
 
-/** The fallback if `access.json` is unusable, or required but missing. It admits only the cluster key. */
+/**
+ * The fallback if `access.json` exists or is required, but no valid version of it has been read. It admits only the
+ * cluster key.
+ */
 const CLOSED: AccessFile = { clients: "Require", rules: [] };
 /** The size limit of `access.json` and `ca.crt`, which is that of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;

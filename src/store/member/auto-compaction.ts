@@ -29,7 +29,10 @@ const DISK_SHARE = 1 / 3;
  * snapshot.
  */
 const ROOMY_SHARE = 0.8;
-/** History may keep this share of the quota even if the state is above `ROOMY_SHARE`. */
+/**
+ * History may keep this share of the state size that both memory and disk allow, even if the state is above
+ * `ROOMY_SHARE`.
+ */
 const MIN_HISTORY_SHARE = 0.1;
 /** Once the state takes this share, even the newest history is compacted. */
 export const TIGHT_SHARE = 0.95;

@@ -63,8 +63,8 @@ export class MemoryQuota {
   }
 
   /**
-   * Whether the state is at its memory quota even without what the state machine can free. Writes that grow the state
-   * are then refused. While it is only `full`, they wait.
+   * Whether the state is at its memory quota even without what the state machine can free, or at `CEILING` times the
+   * quota with it. Writes that grow the state are then refused. While it is only `full`, they wait.
    */
   get exhausted(): boolean {
     const { memory } = this.#context.state;
@@ -81,7 +81,8 @@ export class MemoryQuota {
   }
 
   /**
-   * Sends this member's quota to its peers, and tells the observer if memory became full or free. Called every second.
+   * Sends this member's quota to its peers. A leader also tells the observer when `exhausted` changes. Called every
+   * second.
    */
   tick(): void {
     this.report(this.#context.peers.all());

@@ -24,7 +24,7 @@ const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
 /**
  * Limits the snapshot bytes in flight to what the link delivers in this time, because Paxos accept messages queue
- * behind them.
+ * behind them. `MIN_WINDOW_PARTS` parts may always be in flight.
  */
 const WINDOW_MS = 500;
 

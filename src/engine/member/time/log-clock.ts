@@ -46,7 +46,7 @@ export class LogClock {
   #ballotBytes: Uint8Array = new Uint8Array();
   /** When this member first read log time as the leader of `#ballot`, on the `AwakeTime` clock. */
   #leadsSinceMs = 0;
-  /** What this leader adds to its local `AwakeTime` clock to get log time. */
+  /** The offset that this leader adds to its local `AwakeTime` clock to get log time. */
   #offsetMs = 0;
   /** The latest log time that a quorum has acknowledged to this leader. See `LogTimeAnnouncer`. */
   #confirmedMs = 0;

@@ -43,11 +43,13 @@ export interface RecoveredWal {
   readonly nextSegment: number;
 }
 
-/** What the snapshot, the bootstrap record and the progress file say. A WAL that contradicts them is corrupt. */
+/** Facts from the snapshot, the bootstrap record and the progress file. A WAL that contradicts them is corrupt. */
 export interface WalEvidence {
   readonly snapshot: SnapshotHandle | null;
   readonly bootstrapped: boolean;
-  /** The number of the last WAL batch that the progress file records as synced; 0 if there is no such file. */
+  /**
+   * The number of the last WAL batch that the progress file records as synced; 0 if that file is missing or unreadable.
+   */
   readonly watermark: number;
 }
 

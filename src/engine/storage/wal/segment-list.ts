@@ -22,7 +22,10 @@ export class SegmentList {
   #deletedSegment = 0;
   /** Entries up to this slot may be corrupt, so they are not kept for peers. */
   #suspectThrough = 0;
-  /** `truncate` keeps the entries above this slot for lagging peers, unless a repair has marked them as suspect. */
+  /**
+   * `truncate` keeps the entries above this slot for lagging peers and backup archivers, unless a repair has marked
+   * them as suspect.
+   */
   keptAbove = Infinity;
 
   constructor(fileSystem: FileSystem, directory: string, segments: readonly SegmentEntry[]) {
