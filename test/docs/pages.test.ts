@@ -1,21 +1,19 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import { ROOT } from "../harness/paths.ts";
 import { REPOSITORY_FILES } from "../support/repository-files.ts";
 
-const pages = REPOSITORY_FILES.map(({ path }) => path).filter((path) => path.endsWith(".md"));
-
-const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+const pages = REPOSITORY_FILES.filter(({ path }) => path.endsWith(".md"));
 
 /** The page without its code blocks, whose lines are neither headings, tables nor links. */
 const withoutCode = (text: string): string => text.replaceAll(/^( *)(`{3,}|~{3,}).*?^\1\2 *$/gms, "");
 
 /** The anchors that GitHub gives to the headings of a page. */
-function anchorsOf(path: string): Set<string> {
+function anchorsOf(page: string): Set<string> {
   const anchors = new Set<string>();
-  for (const [, heading = ""] of withoutCode(read(path)).matchAll(/^#{1,6} +(.+?) *$/gm)) {
+  for (const [, heading = ""] of withoutCode(page).matchAll(/^#{1,6} +(.+?) *$/gm)) {
     const text = heading.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, "$1").toLowerCase();
     const slug = text.replaceAll(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-");
     let anchor = slug;
@@ -25,27 +23,29 @@ function anchorsOf(path: string): Set<string> {
   return anchors;
 }
 
-function brokenLinks(path: string): string[] {
-  const text = withoutCode(read(path)).replaceAll(/`[^`]*`/g, "");
+const ANCHORS = new Map(pages.map(({ path, text }) => [path, anchorsOf(text)]));
+
+function brokenLinks(path: string, page: string): string[] {
+  const text = withoutCode(page).replaceAll(/`[^`]*`/g, "");
   const targets = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = ""]) => target);
   return targets.filter((target) => {
     if (/^[a-z]+:/.test(target)) return false;
     const [file = "", anchor] = target.split("#");
     const linked = file === "" ? path : relative(ROOT, join(ROOT, dirname(path), file));
     if (!existsSync(join(ROOT, linked))) return true;
-    return anchor !== undefined && linked.endsWith(".md") && !anchorsOf(linked).has(anchor);
+    return anchor !== undefined && linked.endsWith(".md") && !ANCHORS.get(linked)?.has(anchor);
   });
 }
 
 describe("documentation", () => {
   it("has no broken links", () => {
-    const broken = pages.flatMap((path) => brokenLinks(path).map((target) => `${path}: ${target}`));
+    const broken = pages.flatMap(({ path, text }) => brokenLinks(path, text).map((target) => `${path}: ${target}`));
     expect(broken).toEqual([]);
   });
 
   it("names only files that exist", () => {
-    const missing = pages.flatMap((path) =>
-      [...read(path).matchAll(/`((?:src|test|docs|helm|k8s|bench|bin|tools)\/[\w./-]+\.[a-z]+)`/g)]
+    const missing = pages.flatMap(({ path, text }) =>
+      [...text.matchAll(/`((?:src|test|docs|helm|k8s|bench|bin|tools)\/[\w./-]+\.[a-z]+)`/g)]
         .map(([, file = ""]) => file)
         .filter((file) => !file.includes("NAME") && !existsSync(join(ROOT, file)))
         .map((file) => `${path}: ${file}`),
@@ -55,7 +55,7 @@ describe("documentation", () => {
 });
 
 describe("the kubectl commands of all pages", () => {
-  const blocks = pages.flatMap((path) => read(path).match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
+  const blocks = pages.flatMap(({ text }) => text.match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
   const having = (pattern: RegExp): string[] => {
     const found = blocks.filter((block) => pattern.test(block));
     expect(found).not.toEqual([]);
