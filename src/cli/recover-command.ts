@@ -4,6 +4,7 @@ import { type RecoveryPlan, recoverDirectory } from "../backup/restore/recover.t
 import { readBackup } from "../backup/archive/backup-location.ts";
 import { withoutClusterOption } from "../backup/archive/choose-timeline.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { count } from "../base/text/printable.ts";
 import { inSocketDirectory } from "../etcd/process/socket-directory.ts";
 import { archiveRisks, risksOf } from "../backup/restore/recovery-risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
@@ -74,7 +75,7 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
   process.stdout.write(
     `Created cluster ${recovered.cluster} from ${data}, with the member ${recovered.memberId}.\n` +
       `Start this member as before. ${growth(peers)}` +
-      `A backup of the old data is in ${data}/${recovered.kept}. Delete it when you no longer need it.\n`,
+      `The old data is in ${data}/${recovered.kept}. Delete it when you no longer need it.\n`,
   );
 }
 
@@ -98,7 +99,7 @@ function describe(plan: RecoveryPlan, ofArchive: readonly string[]): string {
     `This creates a new cluster with ${member} as its first member. It was a member of cluster ${cluster}.`,
     keys === null
       ? `Its directory holds the log up to slot ${slot}.`
-      : `Its directory holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
+      : `Its directory holds ${count(keys, "key")} at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
     "The old data stays in a subdirectory. You can interrupt this command, and run it again.",
     "",
     "At risk:",

@@ -29,7 +29,7 @@ export const TEMPORARY_SUFFIX = ".tmp";
 const SEGMENT_PATTERN = /^\d{10}\.wal$/;
 const SNAPSHOT_PATTERN = /^(0|[1-9]\d{0,15})\.snap$/;
 /** The directory with a member's old data after a recovery. */
-export const BACKUP_PATTERN = /^replaced-[0-9a-f]{8}$/;
+export const REPLACED_PATTERN = /^replaced-[0-9a-f]{8}$/;
 const MEMBER_FILE =
   /^(lock(-journal)?|(identity|bootstrap|fenced|forked|cluster-id-mismatch|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
 
@@ -52,7 +52,7 @@ export function isMemberDirectory(path: string): boolean {
  */
 function withoutCopy(path: string): string {
   const [first = "", ...rest] = path.split("/");
-  return first === RECOVERED_DIRECTORY || BACKUP_PATTERN.test(first) ? rest.join("/") : path;
+  return first === RECOVERED_DIRECTORY || REPLACED_PATTERN.test(first) ? rest.join("/") : path;
 }
 
 export function join(directory: string, name: string): string {

@@ -1,6 +1,6 @@
 import { corrupt } from "../errors.ts";
 import {
-  BACKUP_PATTERN,
+  REPLACED_PATTERN,
   FENCE_FILES,
   BOOTSTRAP_FILE,
   IDENTITY_FILE,
@@ -35,11 +35,11 @@ const CONTENTS = [WAL_DIRECTORY, SNAPSHOT_DIRECTORY, ...DOCUMENTS];
 
 /**
  * Commits the replacement of a member's data with the contents of `recovered/`, which must be complete and synced. The
- * old data will move to the subdirectory `backup`. Writing this one file is the atomic step; the next start moves the
+ * old data will move to the subdirectory `kept`. Writing this one file is the atomic step; the next start moves the
  * files.
  */
-export async function commitSwap(fileSystem: FileSystem, directory: string, backup: string): Promise<void> {
-  await writeChecksummed(fileSystem, join(directory, SWAP_FILE), { step: "out", backup });
+export async function commitSwap(fileSystem: FileSystem, directory: string, kept: string): Promise<void> {
+  await writeChecksummed(fileSystem, join(directory, SWAP_FILE), { step: "out", kept });
 }
 
 /** Commits the contents of `recovered/`, like `commitSwap`, for a directory that has no other data. */
@@ -68,13 +68,13 @@ export async function finishSwap(fileSystem: FileSystem, directory: string): Pro
   const note = join(directory, SWAP_FILE);
   const document = await readChecksummed(fileSystem, note);
   if (document === null) return;
-  const { step, backup } = document;
+  const { step, kept } = document;
   if (step === "clear") return deleteContents(fileSystem, directory, note);
   if (step === "out") {
-    if (typeof backup !== "string" || !BACKUP_PATTERN.test(backup)) throw corrupt(note, 0, INVALID);
-    await fileSystem.makeDirectory(join(directory, backup));
-    await moveAll(fileSystem, directory, join(directory, backup));
-    await writeChecksummed(fileSystem, note, { step: "in", backup });
+    if (typeof kept !== "string" || !REPLACED_PATTERN.test(kept)) throw corrupt(note, 0, INVALID);
+    await fileSystem.makeDirectory(join(directory, kept));
+    await moveAll(fileSystem, directory, join(directory, kept));
+    await writeChecksummed(fileSystem, note, { step: "in", kept });
   }
   if (step !== "out" && step !== "in") throw corrupt(note, 0, INVALID);
   await moveAll(fileSystem, join(directory, RECOVERED_DIRECTORY), directory);
