@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { printableJson } from "../base/text/printable.ts";
+import { count, printableJson } from "../base/text/printable.ts";
 import type { SynodClient } from "../client/client.ts";
 import { connect } from "./connect.ts";
 import { leaseToText } from "../api/lease-text.ts";
@@ -35,7 +35,10 @@ export function leaseCommand(): Command {
       .description("end a lease and delete its keys")
       .argument("<id>", "id of the lease, in hexadecimal", parseLease)
       .action((id: LeaseId, { endpoint }: EndpointFlags) =>
-        withClient(endpoint, async (client) => `deleted ${(await client.revokeLease(leaseToText(id))).deleted} keys\n`),
+        withClient(
+          endpoint,
+          async (client) => `deleted ${count((await client.revokeLease(leaseToText(id))).deleted, "key")}\n`,
+        ),
       ),
   );
   lease.addCommand(

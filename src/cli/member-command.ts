@@ -11,7 +11,7 @@ import { count, printableJson, shellWord } from "../base/text/printable.ts";
 import { givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
-import { parseMemberAddress, parseCount, parseUrls, parseSeconds } from "./value-parsers.ts";
+import { parseMemberAddress, parseMemberId, parseCount, parseUrls, parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
 import { connectAdmin } from "./connect.ts";
 
@@ -75,7 +75,7 @@ export function memberCommand(): Command {
   member.addCommand(
     subcommand("reset")
       .description("delete the data of the removed or fenced member at --endpoint, and stop it")
-      .argument("<id>", "id of that member; after a restart it is a new member with a new id")
+      .argument("<member-id>", "id of that member; after a restart it is a new member with a new id", parseMemberId)
       .option("--discard-fork", "proceed even if it keeps one side of a fork; see `synod fork --help`")
       .option("--force", "proceed even if it is fenced and finds no quorum that serves without it")
       .action(reset),

@@ -6,7 +6,7 @@ import { parsePositive } from "./value-parsers.ts";
 export function withPoint(
   command: Command,
   hint = "default: the end of the archive",
-  cluster = "use this cluster of the archive; `synod backup list` shows the ids",
+  cluster = "use this timeline of the archive; `synod backup list` shows the ids",
 ): Command {
   return command
     .option("--revision <revision>", `use the state at this revision (${hint})`, parsePositive)

@@ -123,7 +123,10 @@ async function askPeers(
   const answerOf = ({ id }: PeerStatus): Status | null => answers.find((answer) => answer?.id === id) ?? null;
   const missing = peers.filter((peer) => answerOf(peer) === null).map(({ address }) => `http://${address}`);
   answers.push(...(await ask(missing.filter((url) => !endpoints.includes(url)))));
-  return peers.map((peer) => ({ peer, found: answerOf(peer) }));
+  // A member that restarted with an empty directory has a new id. It must not be shown as down.
+  const emptyAnswerOf = ({ name }: PeerStatus): Status | null =>
+    answers.find((answer) => answer?.name === name && answer.cluster === null) ?? null;
+  return peers.map((peer) => ({ peer, found: answerOf(peer) ?? emptyAnswerOf(peer) }));
 }
 
 /** The role of a member that does not answer us, as the leader reports it. */
@@ -208,7 +211,7 @@ function slowest(timesMs: readonly (number | undefined)[]): string {
 }
 
 function roleOf({ fence, cluster, role, diskFull, health }: Status): string {
-  if (fence !== null) return `fenced: ${fence.reason}`;
+  if (fence !== null) return `fenced (${fence.kind}): ${fence.reason}`;
   if (cluster === null) return "notBootstrapped";
   return [role, ...(diskFull ? ["disk full"] : []), ...(health.ready ? [] : [describeHealth(health)])].join(", ");
 }

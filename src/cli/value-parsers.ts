@@ -103,6 +103,11 @@ export function parseMemberName(text: string): string {
   return text;
 }
 
+export function parseMemberId(text: string): string {
+  if (isMemberId(text)) return text;
+  throw new InvalidArgumentError("It must be the member's id, which `synod status --json` shows for its endpoint.");
+}
+
 export function parseLease(text: string): LeaseId {
   const id = leaseFromText(text);
   if (id === null) throw new InvalidArgumentError("It must be a lease id: up to 16 hex digits.");

@@ -76,6 +76,8 @@ const REFUSALS: readonly (readonly [string, string, RegExp])[] = [
   ["member remove", "nobody", /SYNOD_ERR_NO_SUCH_MEMBER/],
   ["member replace", "nobody 127.0.0.1:1", /SYNOD_ERR_NO_SUCH_MEMBER/],
   ["member reset", "0".repeat(32), /SYNOD_ERR_\w+/],
+  ["backup list", "export", /is a file, but an archive is a directory/],
+  ["backup choose", `export --yes --cluster ${"a".repeat(32)}`, /is a file, but an archive is a directory/],
   ["backup list", "empty", /empty is empty/],
   ["backup list", "theirs", /nothing that an archiver/],
   ["backup check", "empty", /empty is empty/],

@@ -62,6 +62,11 @@ it("the local commands of the page lead through all three disasters", { timeout:
   await person.run(`synod kv get config/1 --endpoint ${endpoints[0]}`);
 
   await lose(["b", "c"]);
+  running = start();
+  await expect
+    .poll(() => person.run(`synod status --endpoint ${endpoints[0]}`), { timeout: STEP_TIMEOUT_MS })
+    .toMatch(/^b +notBootstrapped.*^c +notBootstrapped.*cannot reach a majority.*synod recover/ms);
+  await lose(["b", "c"]);
   const recover = on("a");
   await person.answer(recover, undefined, 1, "n");
   expect(await person.answer(recover)).toMatch(/At risk:.*\[y\/N\].*a\/replaced-/s);

@@ -43,7 +43,7 @@ export function cliReference(): Promise<string> {
     "## Conventions",
     bullets(CONVENTIONS),
     "## Environment variables",
-    "An option wins over its variable. `synod etcd`, `synod import` and buckets also use the variables of etcd and AWS.",
+    "An option wins over its variable. Some commands, such as `synod status`, take the cluster key only from its variable. `synod etcd`, `synod import` and buckets also use the variables of etcd and AWS.",
     bullets(VARIABLES.map((name) => variableLine(name, commands))),
     "## Exit codes",
     "0 means success, 2 wrong usage, and 1 any other failure. These commands have more codes:",

@@ -33,6 +33,12 @@ export class BackupDirectory implements BackupStore {
    */
   list(directory = ""): Promise<Listing> {
     return reading(this.locate(directory), async () => {
+      if ((await orGone(stat(this.#directory)))?.isFile() === true) {
+        throw new SynodError(
+          "SYNOD_ERR_BAD_REQUEST",
+          `${this.#directory} is a file, but an archive is a directory. To inspect a single backup, use \`synod backup check\`.`,
+        );
+      }
       const listing = new Map<string, number>();
       for (let looks = 0, again = true; again && looks < MAX_LOOKS; looks++) {
         again = false;

@@ -126,7 +126,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_TLS_REQUIRED: final(
     426,
-    "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token.",
+    "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token. The CLI also accepts the cluster key, in SYNOD_KEY_DIR.",
   ),
   SYNOD_ERR_NO_UPGRADE: final(
     426,
@@ -134,7 +134,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UNAUTHENTICATED: final(
     401,
-    "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token.",
+    "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token. The CLI also accepts the cluster key, in SYNOD_KEY_DIR.",
   ),
   SYNOD_ERR_FORBIDDEN: final(403, "No access rule allows this request. Nothing was changed."),
   SYNOD_ERR_UNREACHABLE: temporary(502, "The address does not respond. The request was not executed."),

@@ -58,7 +58,9 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   // Add --if-cluster, because the revision means another state in any other cluster. Failing to get the id is no error,
   // because the delete has succeeded.
   const point = ["--revision", String(revision - 1), "--if-cluster", await clusterOf(raw).catch(() => "ID")];
-  process.stderr.write(`To undo this: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`);
+  process.stderr.write(
+    `To undo this for the keys without a lease or TTL: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`,
+  );
 }
 
 function print(written: Written, { json }: WriteFlags, note = ""): void {

@@ -62,7 +62,9 @@ export function describeMismatch(self: MemberId, peers: readonly Peer[], configu
   const unlisted = without(members, peers);
   const sentences: string[] = [];
   if (nonMembers.length > 0)
-    sentences.push(`Its cluster lacks the listed ${formatPeers(nonMembers)}. Check that no second cluster runs there.`);
+    sentences.push(
+      `Its cluster lacks the listed ${formatPeers(nonMembers)}. That is normal during a join. If it lasts, check that no second cluster runs there.`,
+    );
   if (unlisted.length > 0)
     sentences.push(
       `Its list lacks ${formatPeers(unlisted)}. With an empty directory, it would not look for data there.`,

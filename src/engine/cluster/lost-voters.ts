@@ -20,6 +20,7 @@ export function explainLostVoters({
   });
   return (
     `This member cannot reach a majority: there is no link to ${places.join(" and ")}. Start the members that are down. ` +
+    "If their data is lost for good, see `synod recover --help`. " +
     "If members have new addresses, run `synod member move` with the URLs of all members. Under `synod etcd`, restore the old addresses instead, and move one member at a time."
   );
 }

@@ -18,7 +18,7 @@ export const PLAIN_GAUGES = {
   ],
   diskStallSeconds: [
     "synod_disk_stall_timeout_seconds",
-    "How long a sync may take before the disk counts as stalled, or 0 before the bootstrap.",
+    "How long a sync may take before the disk counts as stalled, or 0 before the bootstrap. The health check waits at least 5 s.",
   ],
   ballotRound: [
     "synod_ballot_round",

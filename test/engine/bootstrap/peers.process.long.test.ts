@@ -93,7 +93,7 @@ describe("a bootstrap", { timeout: 120_000 }, () => {
       await expect.poll(() => members.log(name), PATIENCE).toContain("bootstrapped the new");
     await members.kill();
     await members.start();
-    const warning = `Its cluster lacks the listed ${members.list(["b"])}. Check that no second cluster runs there.`;
+    const warning = `Its cluster lacks the listed ${members.list(["b"])}. That is normal during a join. If it lasts, check that no second cluster runs there.`;
     await expect.poll(() => members.log("a"), PATIENCE).toContain(warning);
     expect((await synod(["status", "--endpoint", members.url("a")])).output).toContain(warning);
   });
