@@ -19,11 +19,13 @@ const go = async (module: Module, ...args: string[]): Promise<string> =>
 /** Returns the test binary of a package. With -trimpath, it shares compiled packages with `npm run tools`. */
 async function compile(module: Module, path: string): Promise<string> {
   const sources = path.startsWith(".") ? `${path.slice(2)}/*.go` : "embedded/**/*.go";
-  const directory = await cached(basename(path), `${module}/{go.mod,${sources}}`, async (output) => {
+  // Keep the name that `go test` gives, because Kubernetes' tests expect it as the field manager of their writes.
+  const name = `${basename(path)}.test`;
+  const directory = await cached(name, `${module}/{go.mod,${sources}}`, async (output) => {
     const flags = ["-vet=off", "-trimpath", "-ldflags=-s -w", "-tags=e2e"];
-    await go(module, "test", "-c", ...flags, "-o", join(output, "test"), path);
+    await go(module, "test", "-c", ...flags, "-o", join(output, name), path);
   });
-  return join(directory, "test");
+  return join(directory, name);
 }
 
 async function testsOf(binary: string, cwd: string): Promise<string[]> {
