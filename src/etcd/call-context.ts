@@ -42,7 +42,7 @@ export class CallContext {
     this.service = service;
     this.call = call;
     this.callAuth = new CallAuth(member, call);
-    this.job = new Job(taskQueueOf(call.socket));
+    this.job = new Job(taskQueueOf(call.socket).forResponses);
   }
 
   /** Aborted when the call is over. */

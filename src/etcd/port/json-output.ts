@@ -144,7 +144,7 @@ export class JsonOutput {
   #run(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    const taskQueue = taskQueueOf(this.#response.req.socket);
+    const taskQueue = taskQueueOf(this.#response.req.socket).forResponses;
     // Start converting in a later task, because the caller of `write` does not expect `drained` during that call.
     taskQueue.defer(() => taskQueue.repeat(() => this.#step()));
   }

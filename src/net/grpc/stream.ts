@@ -13,6 +13,11 @@ export const PAUSED_BYTES = 128 * 1024;
  */
 const PAUSE_AFTER_BYTES = 16_000;
 const CONGESTED_BYTES = 256 * 1024;
+/**
+ * Node gets a large response in pieces of this size, each after the "drain" of the previous one. It sends the data of
+ * the oldest stream first, so a whole response would hold up all newer calls on its connection.
+ */
+const PIECE_BYTES = 64 * 1024;
 
 /** The connection, as a stream sees it. */
 export interface StreamHost {
@@ -56,6 +61,8 @@ export class Stream {
   /** The writes that the socket has not taken yet, and the connection's age when the oldest of them began to wait. */
   readonly #unsent = { bytes: 0, sinceAge: 0 };
   #isCongested = false;
+  /** The calls of `write` and `end` on Node's stream that wait for its "drain". */
+  readonly #queued: (() => void)[] = [];
 
   constructor(host: StreamHost, source: ServerHttp2Stream, headers: IncomingHttpHeaders) {
     this.host = host;
@@ -70,6 +77,7 @@ export class Stream {
       this.#close();
       setImmediate(() => source.destroy());
     });
+    source.on("drain", () => this.#flush());
     source.on("close", () => this.#close());
     let bytes = STREAM_BYTES;
     for (const name in headers) bytes += HEADER_BYTES + name.length + String(headers[name]).length;
@@ -141,9 +149,12 @@ export class Stream {
     if (unsent.bytes === 0) unsent.sinceAge = this.host.age;
     unsent.bytes += bytes;
     this.#isCongested ||= unsent.bytes >= CONGESTED_BYTES || this.host.account.accounting.tight;
-    source.cork();
-    parts.forEach((part, index) => source.write(part, index === parts.length - 1 ? written : undefined));
-    source.uncork();
+    const pieces = parts.flatMap(piecesOf);
+    for (const [index, piece] of pieces.entries()) {
+      const done = index === pieces.length - 1 ? written : undefined;
+      this.#queued.push(source.write.bind(source, piece, "utf8", done));
+    }
+    this.#flush();
     if (sent === undefined) this.#charge(bytes);
   }
 
@@ -156,7 +167,8 @@ export class Stream {
       source.sendTrailers(trailers ?? {});
       this.#stopRequest();
     };
-    source.once("wantTrailers", sendTrailers).end();
+    this.#queued.push(() => source.once("wantTrailers", sendTrailers).end());
+    this.#flush();
   }
 
   /** Sends a whole response that has no body. */
@@ -171,6 +183,13 @@ export class Stream {
   reset(code: number): void {
     this.#source.close(code);
     this.#close();
+  }
+
+  #flush(): void {
+    const source = this.#source;
+    source.cork();
+    while (this.#queued.length > 0 && !source.writableNeedDrain && !this.isClosed) this.#queued.shift()?.();
+    source.uncork();
   }
 
   /** Asks the client to stop sending its request, as a server may after a complete response (RFC 9113, section 8.1). */
@@ -198,6 +217,7 @@ export class Stream {
   }
 
   #close(): void {
+    this.#queued.length = 0;
     this.resume();
     this.#charge(-this.#chargedBytes);
     if (!this.host.streams.delete(this)) return;
@@ -205,4 +225,11 @@ export class Stream {
     this.listener = undefined;
     listener?.closed();
   }
+}
+
+function piecesOf(part: Uint8Array | string): (Uint8Array | string)[] {
+  if (part.length <= PIECE_BYTES) return [part];
+  const bytes = typeof part === "string" ? Buffer.from(part) : part;
+  const length = Math.ceil(bytes.length / PIECE_BYTES);
+  return Array.from({ length }, (_, index) => bytes.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES));
 }

@@ -22,7 +22,6 @@ export function taskQueueOf(stream: Socket): TaskQueue {
  * order, in time slices that count toward the queue's flow.
  */
 export class TaskQueue implements ScheduledQueue {
-  flow: string;
   /** The flow in which this queue began. For a connection, that is the client's address. */
   readonly origin: string;
   readonly tasks: (() => void)[] = [];
@@ -30,12 +29,28 @@ export class TaskQueue implements ScheduledQueue {
   queuedIn: Flow | null = null;
   heavySlices = 0;
   readonly #connection: { readonly destroyed: boolean };
-  #isIdentified = false;
+  /** Shared with `forResponses`. */
+  #client: { flow: string; isIdentified: boolean };
+  #forResponses: TaskQueue | undefined;
 
   constructor(flow: string, connection: { readonly destroyed: boolean } = { destroyed: false }) {
-    this.flow = flow;
+    this.#client = { flow, isIdentified: false };
     this.origin = flow;
     this.#connection = connection;
+  }
+
+  get flow(): string {
+    return this.#client.flow;
+  }
+
+  /**
+   * A second queue of this connection, always in the same flow. The etcd port computes responses there, so that it
+   * keeps reading the connection's writes and window updates while a long list is throttled.
+   */
+  get forResponses(): TaskQueue {
+    this.#forResponses ??= new TaskQueue(this.origin, this.#connection);
+    this.#forResponses.#client = this.#client;
+    return this.#forResponses;
   }
 
   /** Whether the client has gone. The task queue still runs its tasks, because some of them clean up. */
@@ -45,8 +60,8 @@ export class TaskQueue implements ScheduledQueue {
 
   /** Moves this queue to the flow of `principal`, where it shares time with that principal's other connections. */
   identify(principal: string): void {
-    this.flow = principal;
-    this.#isIdentified = true;
+    this.#client.flow = principal;
+    this.#client.isIdentified = true;
   }
 
   /**
@@ -54,7 +69,7 @@ export class TaskQueue implements ScheduledQueue {
    * Does nothing if an earlier request on this connection authenticated.
    */
   markAsUnauthenticated(): void {
-    if (!this.#isIdentified) this.flow = UNAUTHENTICATED;
+    if (!this.#client.isIdentified) this.#client.flow = UNAUTHENTICATED;
   }
 
   /**
