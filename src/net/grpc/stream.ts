@@ -149,12 +149,14 @@ export class Stream {
     if (unsent.bytes === 0) unsent.sinceAge = this.host.age;
     unsent.bytes += bytes;
     this.#isCongested ||= unsent.bytes >= CONGESTED_BYTES || this.host.account.accounting.tight;
+    // A small message need not wait for "drain", which would limit the rate of a busy watch.
+    const skipsDrain = bytes <= PIECE_BYTES && this.#queued.length === 0;
     const pieces = parts.flatMap(piecesOf);
     for (const [index, piece] of pieces.entries()) {
       const done = index === pieces.length - 1 ? written : undefined;
       this.#queued.push(source.write.bind(source, piece, "utf8", done));
     }
-    this.#flush();
+    this.#flush(skipsDrain);
     if (sent === undefined) this.#charge(bytes);
   }
 
@@ -185,10 +187,11 @@ export class Stream {
     this.#close();
   }
 
-  #flush(): void {
+  #flush(skipsDrain = false): void {
     const source = this.#source;
     source.cork();
-    while (this.#queued.length > 0 && !source.writableNeedDrain && !this.isClosed) this.#queued.shift()?.();
+    while (this.#queued.length > 0 && (skipsDrain || !source.writableNeedDrain) && !this.isClosed)
+      this.#queued.shift()?.();
     source.uncork();
   }
 

@@ -40,6 +40,8 @@ export class PacedSocket extends Duplex {
   /** Whether `#passPiece` is running, or waits in the scheduler. */
   #isPassing = false;
   #isPaced = true;
+  /** The bytes that the parser has got while earlier requests waited in `forResponses`. */
+  #readAheadBytes = 0;
   #chargedBytes = 0;
 
   constructor(socket: Socket, account: Account) {
@@ -100,9 +102,25 @@ export class PacedSocket extends Duplex {
     if (!this.#isPassing) {
       this.#isPassing = true;
       if (!this.#isPaced) while (this.#passPiece(Infinity));
-      else this.#taskQueue.repeat(() => this.#passPiece(PIECE_BYTES));
+      else this.#taskQueue.repeat(() => this.#passOrWait());
     }
     this.#chargeWaitingBytes();
+  }
+
+  /**
+   * Passes a piece, but reads at most `READ_BYTES` ahead of the queued work on responses. A cancelled request stays in
+   * that queue without being charged, so a client could otherwise fill the memory with them.
+   */
+  #passOrWait(): boolean {
+    const { forResponses } = this.#taskQueue;
+    if (forResponses.tasks.length === 0) this.#readAheadBytes = 0;
+    if (this.#readAheadBytes < READ_BYTES) return this.#passPiece(PIECE_BYTES);
+    forResponses.defer(() => {
+      this.#readAheadBytes = 0;
+      this.#isPassing = false;
+      this.#pass();
+    });
+    return false;
   }
 
   /** Passes up to `maxBytes` from the socket to the parser. Returns whether another piece can follow. */
@@ -111,6 +129,7 @@ export class PacedSocket extends Duplex {
     // Call `read` on an empty socket even if the parser wants no data, because Node emits "end" only after a `read`.
     if ((this.#isWanted || socket.readableLength === 0) && !socket.destroyed) {
       const piece = socket.read(socket.readableLength > maxBytes ? maxBytes : undefined) as Buffer | null;
+      this.#readAheadBytes += piece?.length ?? 0;
       if (piece !== null) this.#isWanted = this.#context.runInAsyncScope(this.push, this, piece);
     }
     this.#isPassing = this.#isWanted && socket.readableLength > 0 && !socket.destroyed;

@@ -9,6 +9,7 @@ import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.
 import { Listener } from "../../../src/net/listener/listener.ts";
 import { pacedSocketOf } from "../../../src/net/listener/paced-socket.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
+import { taskQueueOf } from "../../../src/net/scheduler/task-queue.ts";
 import { remoteAddressOf } from "../../../src/net/tcp-socket.ts";
 import { type Seal, shakeHands } from "../../stress/tls-records.ts";
 import { eventually } from "../../server/http/fixture.ts";
@@ -59,6 +60,18 @@ describe.each([false, true])("with TLS: %s", (tls) => {
     const client = tls ? secured(dial()) : dial();
     return { accounting, client, socket: (await first()) as Socket };
   }
+
+  it("reads only a little ahead of queued responses, and the rest after them", async () => {
+    const { client, socket } = await pair();
+    const { forResponses } = taskQueueOf(socket);
+    let bytes = 0;
+    socket.on("data", ({ length }: Buffer) => (bytes += length));
+    client.write(Buffer.alloc(KIB * KIB));
+    // Each of these tasks uses up a turn of the event loop.
+    for (let turn = 0; turn < 2_000; turn++) forResponses.defer(() => scheduler.anticipate(3));
+    expect(await forResponses.call(() => bytes)).toBeLessThan(128 * KIB);
+    await eventually(() => bytes === KIB * KIB, "the rest has arrived");
+  });
 
   it("echoes more than the kernel buffers, and then the end", async () => {
     const { client, socket } = await pair();
