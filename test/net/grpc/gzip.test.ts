@@ -32,8 +32,10 @@ it("keeps inflated messages within the memory budget", async () => {
   const session = server.connect();
   const bomb = compressed(Buffer.alloc(MIB));
   const responses = Array.from({ length: 20 }, () => response(open(session, "/held", GZIP).end(bomb)));
-  expect(await responses.at(-1)).toMatchObject({ code: Code.unavailable });
-  await until(() => server.calls.every(({ events }) => events.length > 0));
-  expect(server.calls[0]?.events).toEqual([`${MIB} bytes`, "halfClosed"]);
+  // Which calls get the memory varies, because one that waits for a time slice can be overtaken.
+  expect(await Promise.race(responses)).toMatchObject({ code: Code.unavailable });
+  await until(() => server.calls.filter(({ events }) => events.length > 0).length === responses.length);
+  const served = server.calls.map(({ events }) => events).filter((events) => !events.includes("closed"));
+  expect(served).toEqual(Array.from({ length: 5 }, () => [`${MIB} bytes`, "halfClosed"]));
   expect(server.accounting.used).toBeLessThan(BUDGET);
 });
