@@ -189,9 +189,9 @@ export class Stream {
 
   #flush(skipsDrain = false): void {
     const source = this.#source;
+    const mayWrite = (): boolean => !this.isClosed && (skipsDrain || !source.writableNeedDrain);
     source.cork();
-    while (this.#queued.length > 0 && (skipsDrain || !source.writableNeedDrain) && !this.isClosed)
-      this.#queued.shift()?.();
+    while (this.#queued.length > 0 && mayWrite()) this.#queued.shift()?.();
     source.uncork();
   }
 
