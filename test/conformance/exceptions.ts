@@ -121,11 +121,16 @@ export const QUIRKS: readonly Entry[] = [
   },
 ];
 
-/** synod must pass these. But a busy machine can fail them with either server, so they run alone, and not in CI. */
+/** synod must pass these. But a busy machine can fail them, so they run alone, and not in CI. */
 export const STRICT_ABOUT_TIME: readonly Entry[] = [
   { suite: "storage", reason: "It waits only 100 ms for a compaction.", tests: "TestCompact" },
   { suite: "cacher", reason: "It reads an object that expires after two seconds.", tests: "TestGet" },
   { suite: "cacher", reason: "It needs 100 writes, one after another, within three seconds.", tests: "TestWatch" },
+  {
+    suite: "common",
+    reason: "It sleeps for 7 of its 14 seconds, and starts three members.",
+    tests: "TestMemberRemove",
+  },
   {
     suite: "e2e",
     reason: "They measure delays of a fraction of a second.",
