@@ -101,17 +101,24 @@ async function installPythonEtcd3(directory: string): Promise<void> {
   await run("tar", ["-xzf", "etcd3-0.12.0.tar.gz", "--strip-components=1"], { cwd: directory });
 }
 
-/** These tests share a process and a cluster, because some need the revisions that earlier ones have made. */
+/**
+ * The library's tests share a process and a cluster, because some need the revisions that earlier ones have made. None
+ * of them uses TLS, so we add one that does. It starts its own member.
+ */
 const pythonEtcd3: Suite = async (wanted) => {
   const cwd = await cached("python-etcd3", "python/requirements.txt", installPythonEtcd3);
-  const file = "tests/test_etcd3.py";
   const variables = ["PYTHONPATH=etcd3", "PYTHON_ETCD_HTTP_URL=http://127.0.0.1:2379", "TEST_ETCD_VERSION=v3.7"];
-  const pytest = [...variables, join(cwd, "bin", "python"), "-m", "pytest", "--disable-warnings"];
-  const listed = await run("env", [...pytest, "--collect-only", "-q", file], { cwd });
-  const tests = (listed.match(/(?<=\.py::)\S+/g) ?? []).filter(wanted);
-  const args = [...pytest, "-v", "--tb=short", ...tests.map((test) => `${file}::${test}`)];
-  const command = (bin: string) => ["env", `PATH=${join(HERE, "python")}:${bin}:${process.env["PATH"]}`, ...args];
-  return tests.length === 0 ? [] : [{ name: "pytest", tests, cwd, members: 3, command, outcomes: pytestOutcomes }];
+  const pytest = [...variables, join(cwd, "bin", "python"), "-B", "-m", "pytest", "--disable-warnings"];
+  pytest.push("-p", "no:cacheprovider");
+  const jobsOf = async (name: string, file: string, members: number): Promise<Job[]> => {
+    const listed = await run("env", [...pytest, "--collect-only", "-q", file], { cwd });
+    const tests = (listed.match(/(?<=\.py::)\S+/g) ?? []).filter(wanted);
+    const args = [...pytest, "-v", "--tb=short", ...tests.map((test) => `${file}::${test}`)];
+    const command = (bin: string) => ["env", `PATH=${join(HERE, "python")}:${bin}:${process.env["PATH"]}`, ...args];
+    return tests.length === 0 ? [] : [{ name, tests, cwd, members, command, outcomes: pytestOutcomes }];
+  };
+  const library = await jobsOf("pytest", "tests/test_etcd3.py", 3);
+  return [...library, ...(await jobsOf("tls", join(HERE, "python", "test_tls.py"), 0))];
 };
 
 const ROBUSTNESS = ["Kubernetes", "KubernetesCreateDelete", "EtcdPutDeleteLease", "EtcdPut", "EtcdDelete"].flatMap(

@@ -3,7 +3,14 @@ import type { Socket } from "node:net";
 import { atLimit } from "../../base/limit-reached.ts";
 import { parseInSlices } from "../../server/http/parse-in-slices.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
-import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../net/grpc/call.ts";
+import {
+  type Call,
+  type CallHandler,
+  type CallListener,
+  type CallMeter,
+  Code,
+  firstValue,
+} from "../../net/grpc/call.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { taskQueueOf, SMALL_REQUEST_BYTES } from "../../net/scheduler/task-queue.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
@@ -81,8 +88,7 @@ export class GatewayCall implements Call {
   }
 
   metadata(name: string): string | undefined {
-    const value = this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`];
-    return typeof value === "string" ? value : undefined;
+    return firstValue(this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`]);
   }
 
   send(...parts: Uint8Array[]): void {

@@ -36,7 +36,7 @@ export interface Call {
   readonly congested: boolean;
   /** A handler sets this to have the call counted in the metrics. */
   meter?: CallMeter;
-  /** The value of a request header. `name` is in lower case. */
+  /** The first value of a request header. `name` is in lower case. */
   metadata(name: string): string | undefined;
   /** Sends one message, which consists of these parts. The caller must not change them afterward. */
   send(...parts: Uint8Array[]): void;
@@ -77,3 +77,11 @@ export interface CallListener {
 
 /** Starts to serve a call. It may end the call before it returns. */
 export type CallHandler = (call: Call) => CallListener;
+
+/**
+ * The first value of a header, which is the one that etcd reads. Node joins the values of a repeated header with ", ".
+ * For example, python-etcd3 sends `token` twice over TLS. No value that we read contains a comma.
+ */
+export function firstValue(header: string | string[] | undefined): string | undefined {
+  return header?.toString().split(",", 1)[0];
+}

@@ -18,6 +18,9 @@ const SESSION_OPTIONS = {
   // Allow more stream resets than Node's default, which disconnects a client that cancels over 1,000 watches at once.
   streamResetBurst: 2 * MAX_STREAMS,
   streamResetRate: 5000,
+  // Node counts a cancelled stream until the next turn of the event loop, so it can reject the stream that a client at
+  // its limit opens instead. By default, it would disconnect that client after 100 such streams.
+  maxSessionRejectedStreams: MAX_STREAMS,
 };
 /** The memory of a session, with its header tables. Most of it is native. */
 const SESSION_BYTES = 24 * 1024;

@@ -9,6 +9,7 @@ import { readSnapshotFile } from "../../../src/etcd/snapshot/read-snapshot.ts";
 import { Program } from "../../harness/program.ts";
 import { findEtcd } from "../etcd-process.ts";
 import { etcdMember, READY } from "../members/processes.ts";
+import { HttpClient, PROTOCOLS } from "../port/port-member.ts";
 import { etcdctl, startEtcd } from "../snapshot/migration.ts";
 import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./users.ts";
 
@@ -40,6 +41,15 @@ test("ETCD_ROOT_PASSWORD protects the port, and 300 logins at once are served", 
     await Promise.all(clients.map(async (client) => client.call("KV/Put", OWN, await logIn(client, "root"))));
   }
   await expect(logIn(shared, "root", "wrong")).rejects.toThrow("authentication failed");
+});
+
+test.each(PROTOCOLS)("the gateway takes the first of two tokens over %s", async (protocol) => {
+  const url = await startSynod(["--bcrypt-cost=5"], { ETCD_ROOT_PASSWORD: "root" });
+  const { token } = await logIn(connect(url), "root");
+  const headers = { "grpc-metadata-token": [token, "other"] };
+  expect(await new HttpClient(url, protocol).ask("POST /v3/kv/put", { key: "aw==" }, headers)).toMatchObject({
+    status: 200,
+  });
 });
 
 describe.skipIf(findEtcd() === null)("beside etcd", () => {

@@ -85,6 +85,9 @@ export function grpcAt(url: string, tls: ConnectionOptions = {}): GrpcClient {
 
 export const PROTOCOLS = ["http/1.1", "h2"] as const;
 
+/** A list stands for a repeated header. */
+type Headers = Record<string, string | string[]> & { readonly host?: string };
+
 interface Answer<Body> {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
@@ -104,7 +107,7 @@ export class HttpClient {
   }
 
   /** `line` is a method and a path, such as `GET /health`. */
-  open(line: string, given: Record<string, string> = {}): { input: Writable; answer: Promise<Answer<Readable>> } {
+  open(line: string, given: Headers = {}): { input: Writable; answer: Promise<Answer<Readable>> } {
     const [method, path] = line.split(" ");
     const { host = "localhost", ...others } = given;
     if (this.#protocol === "h2") {
@@ -122,7 +125,7 @@ export class HttpClient {
     };
   }
 
-  async ask(line: string, json?: object, headers: Record<string, string> = {}): Promise<Answer<string>> {
+  async ask(line: string, json?: object, headers: Headers = {}): Promise<Answer<string>> {
     const sent = json && JSON.stringify(json);
     const { input, answer } = this.open(line, sent ? { "content-length": `${sent.length}`, ...headers } : headers);
     input.end(sent);
