@@ -30,7 +30,7 @@ export interface ConnectorOwner {
   readonly events: Events;
   /** Called whenever a connection opens. */
   readonly onUp: () => void;
-  /** Whether a call or a watch is open. */
+  /** Whether a watch is open, or a call that somebody waits for. */
   readonly isNeeded: () => boolean;
   readonly credentials: Credentials | false | undefined;
   /** Called for each attempt to connect that fails with a `SynodError`. */

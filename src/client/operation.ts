@@ -1,4 +1,5 @@
 import { SynodError } from "../base/errors/synod-error.ts";
+import type { Timers } from "../base/time/clock.ts";
 import { COMMANDS } from "../store/command-table.ts";
 import { type Command, decodeCommand, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
 import { hasPut } from "../store/commands-that-grow.ts";
@@ -36,6 +37,8 @@ type Outcome = Answer | SynodError | Aborted;
 /** One client call, including all of its attempts. */
 export class Operation {
   readonly work: Work;
+  /** For the operation's deadline and its pauses between attempts. */
+  readonly timers: Timers;
   readonly #settle: (outcome: Outcome) => void;
   #command: Uint8Array | null = null;
   #session: Session | null = null;
@@ -53,8 +56,9 @@ export class Operation {
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};
 
-  constructor(work: Work, settle: (outcome: Outcome) => void) {
+  constructor(work: Work, timers: Timers, settle: (outcome: Outcome) => void) {
     this.work = work;
+    this.timers = timers;
     this.#settle = settle;
     if (work.op === "write" && work.idempotencyKey !== undefined)
       this.#encode({ kind: "key", key: work.idempotencyKey });

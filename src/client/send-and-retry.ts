@@ -88,6 +88,8 @@ const QUEUED = "The call waited behind other calls of this client. Start fewer a
 export interface StepOptions extends CallOptions {
   /** The call overtakes this client's queued calls. A new lease needs that, because its TTL counts from the call. */
   readonly goesAhead?: boolean;
+  /** Nobody waits for the call, so it does not keep the process alive. Only for writes that need no session. */
+  readonly inBackground?: boolean;
 }
 
 /**
@@ -110,6 +112,9 @@ export class Calls {
    * locks, and `close` releases them all at once.
    */
   readonly #leaseRoom = { limit: MAX_WATCHES, used: 0 };
+  /** The separate limit for calls in the background, so that those of a long outage cannot crowd out renewals. */
+  readonly #backgroundRoom = { limit: MAX_WATCHES, used: 0 };
+  readonly #backgroundClock: Clock;
   readonly #operations = new LinkedQueue<Operation>();
   /** Operations to send as soon as there is a connection. */
   readonly #urgent = new LinkedQueue<Operation>();
@@ -143,14 +148,15 @@ export class Calls {
     const endpoints = given.flatMap(splitEndpoints);
     if (endpoints.length === 0) throw badRequest("Give the client at least one endpoint, or set SYNOD_ENDPOINT.");
     this.clock = options.clock ?? systemClock;
+    this.#backgroundClock = options.clock ?? backgroundClock;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS;
     this.#maxOutstanding = options.maxOutstanding ?? DEFAULT_OUTSTANDING;
     this.events.on("disconnected", () => this.#troubled());
     this.watchHost = this.#watchHost();
-    this.#connector = new Connector(endpoints.map(endpointUrl), options.clock ?? backgroundClock, {
+    this.#connector = new Connector(endpoints.map(endpointUrl), this.#backgroundClock, {
       events: this.events,
       onUp: () => this.#pump(),
-      isNeeded: () => this.#operations.first !== null || this.#watches.size > 0,
+      isNeeded: () => this.#room.used + this.#leaseRoom.used + this.#watches.size > 0,
       credentials,
       onRefused: (error) => this.#rememberIfBusy(error),
       onDenied: (error) => this.#denied(error),
@@ -235,11 +241,13 @@ export class Calls {
   }
 
   /** Resolves with the response. Rejects with a `SynodError`, or with the signal's reason. */
-  run(work: Work, { timeoutMs = this.#timeoutMs, signal, goesAhead = false }: StepOptions): Promise<Answer> {
+  run(work: Work, options: StepOptions): Promise<Answer> {
+    const { timeoutMs = this.#timeoutMs, signal, goesAhead = false, inBackground = false } = options;
+    const clock = inBackground ? this.#backgroundClock : this.clock;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_CLOSED"));
-      const room = isReserved(work) ? this.#leaseRoom : this.#room;
+      const room = inBackground ? this.#backgroundRoom : isReserved(work) ? this.#leaseRoom : this.#room;
       if (room.used >= room.limit)
         return reject(
           new SynodError(
@@ -247,7 +255,7 @@ export class Calls {
             `This client already has ${room.limit} calls in progress. Await some first.`,
           ),
         );
-      const operation = new Operation(work, (outcome) => {
+      const operation = new Operation(work, clock, (outcome) => {
         room.used -= 1;
         place.leave();
         if (operation.failures > 0) this.#pausing.delete(operation);
@@ -271,7 +279,7 @@ export class Calls {
         });
       const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
       const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
-      operation.cancelDeadline = this.clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
+      operation.cancelDeadline = clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
       this.#enqueue(operation);
       this.#pump();
     });
@@ -465,7 +473,7 @@ export class Calls {
     }
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
-    operation.cancelRetry = this.clock.schedule(delayMs, () => {
+    operation.cancelRetry = operation.timers.schedule(delayMs, () => {
       this.#pausing.delete(operation);
       this.#enqueue(operation);
       this.#pump();

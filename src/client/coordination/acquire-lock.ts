@@ -95,7 +95,7 @@ async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place
   void lease.end();
   await client
     .settleWrites({ timeoutMs: CANCEL_RETRY_MS })
-    .then(() => client.revokeLease(lease.id, { isIdempotent: true }))
+    .then(() => lease.revoke())
     .catch(() => {});
 }
 

@@ -16,7 +16,7 @@ export interface CoordinationClient {
   explainDelay(): string;
   grantLease(lease: { readonly id: LeaseId; readonly ttlMs: number }, options?: CallOptions): Promise<unknown>;
   renewLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
-  revokeLease(id: LeaseId, options: CallOptions & { readonly isIdempotent: true }): Promise<unknown>;
+  revokeLease(id: LeaseId, options: StepOptions & { readonly isIdempotent: true }): Promise<unknown>;
   execute(transaction: Transaction, options: StepOptions): Promise<TransactionResult & { readonly repeated: boolean }>;
   /** Once it resolves, each earlier write with an unknown outcome either has been executed or never will be. */
   settleWrites(options: CallOptions): Promise<unknown>;

@@ -74,8 +74,9 @@ export interface Lease extends AsyncDisposable {
    */
   readonly signal: AbortSignal;
   /**
-   * Ends the lease and deletes its keys. Never rejects: without a cluster, the lease ends after its TTL. If locks share
-   * the lease, it only aborts their signals. The lease then ends when their functions have returned.
+   * Ends the lease and deletes its keys. Never rejects: during an outage, it resolves after 3 s, and the client keeps
+   * trying for up to one TTL. If locks share the lease, it only aborts their signals. The lease then ends when their
+   * functions have returned.
    */
   close(): Promise<void>;
 }
@@ -106,7 +107,7 @@ export interface Registration<Value = string> extends AsyncDisposable {
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    */
   update(value: Value, options?: SignalOption): Promise<void>;
-  /** Deletes the key. Never rejects: without a cluster, the key vanishes after its TTL. */
+  /** Deletes the key. Never rejects: during an outage, the client keeps trying for up to one TTL. */
   close(): Promise<void>;
 }
 

@@ -96,7 +96,7 @@ export class Lock {
     });
   }
 
-  /** Releases the lock. Never rejects: if the cluster does not respond, the lock expires after its TTL. */
+  /** Releases the lock. Never rejects: if the cluster does not respond, the release goes on in the background. */
   release(): Promise<void> {
     this.#stopListening();
     this.#released ??= giveUp(this.#context, this.#place);

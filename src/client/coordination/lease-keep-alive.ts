@@ -5,6 +5,8 @@ import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
 import type { ConcurrencyLimiter } from "../concurrency-limiter.ts";
+import type { StepOptions } from "../send-and-retry.ts";
+import { mayPass } from "../until-success.ts";
 import { EitherSignal, onAbort, orAborted } from "../../base/time/abort-signals.ts";
 import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -31,7 +33,7 @@ export const RELEASED = new SynodError(
 );
 const NOT_RENEWED = "No renewal of the lease was acknowledged in time.";
 
-/** Timeout for the call that ends a lease, in milliseconds. If the call fails, the lease ends by itself. */
+/** How long a caller waits for the end of a lease or the release of a lock, in milliseconds. */
 export const END_TIMEOUT_MS = 3_000;
 
 /** The parts of a client that its leases share. */
@@ -70,6 +72,7 @@ export class KeptLease {
   /** The keys of the contenders on this lease. */
   readonly keys = new ContenderKeys();
   readonly #context: LeaseContext;
+  readonly #clusterLeft: AbortSignal;
   readonly #renewWhile: () => boolean | Promise<boolean>;
   readonly #lost = new EitherSignal();
   readonly #closing = new AbortController();
@@ -111,7 +114,7 @@ export class KeptLease {
     this.#context = context;
     this.#renewWhile = renewWhile ?? (() => true);
     this.#cleanUp.push(context.pauses.listen(() => this.#paused()));
-    const { clusterLeft } = context.client;
+    const clusterLeft = (this.#clusterLeft = context.client.clusterLeft);
     this.#cleanUp.push(onAbort(clusterLeft, () => this.#ended((clusterLeft.reason as SynodError).message)));
     this.#cleanUp.push(onAbort(context.closed, () => this.lose("The client was closed.")));
   }
@@ -187,15 +190,27 @@ export class KeptLease {
     return () => void this.#listeners.delete(listener);
   }
 
-  /**
-   * Ends the lease and deletes its keys. Never rejects: if the cluster does not respond within 3 s, the lease ends by
-   * itself after its TTL.
-   */
+  /** Stops the renewals, and revokes the lease once. That deletes its keys. */
   async end(): Promise<void> {
     this.#stop();
+    await (this.#revoked ??= this.revoke());
+  }
+
+  /**
+   * Never rejects. If the cluster does not respond within 3 s, this resolves, and the revocation goes on in the
+   * background until one TTL has passed, or until the client closes or leaves the cluster. Without that, a short outage
+   * would leave a lock taken for its whole TTL.
+   */
+  async revoke(): Promise<void> {
+    const { client, clock } = this.#context;
+    const endMs = clock.nowMs() + this.ttlMs;
     // A revocation is safe to repeat, because lease ids are random, so no later lease will have this one.
-    const options = { timeoutMs: END_TIMEOUT_MS, isIdempotent: true } as const;
-    await (this.#revoked ??= this.#context.client.revokeLease(this.id, options).catch(() => {}));
+    const send = (options: StepOptions) => client.revokeLease(this.id, { ...options, isIdempotent: true });
+    await send({ timeoutMs: END_TIMEOUT_MS }).catch((error: unknown) => {
+      const timeoutMs = Math.ceil(endMs - clock.nowMs());
+      if (mayPass(error) && timeoutMs > 0)
+        send({ timeoutMs, signal: this.#clusterLeft, inBackground: true }).catch(() => {});
+    });
   }
 
   /** Ends the lease. If locks share it, they drain: it is renewed until the last of them is released. */

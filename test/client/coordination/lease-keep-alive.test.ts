@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { LeaseOptions } from "../../../src/index.ts";
 import type { KeptLease } from "../../../src/client/coordination/lease-keep-alive.ts";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
+import type { StepOptions } from "../../../src/client/send-and-retry.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type FakeClient, FakeCluster, pass } from "./fake-cluster.ts";
@@ -44,6 +45,26 @@ describe("a kept lease", () => {
     expect([lease.held, lease.lost.aborted, renewals()]).toEqual([false, false, 60]);
     expect(world.pending).toBe(0);
   });
+
+  it.each([
+    ["SYNOD_ERR_UNREACHABLE", [{ timeoutMs: 3_000 }, { timeoutMs: TTL_MS - 3_000, inBackground: true }]],
+    ["SYNOD_ERR_NO_SUCH_LEASE", [{ timeoutMs: 3_000 }]],
+    ["SYNOD_ERR_CLOSED", [{ timeoutMs: 3_000 }]],
+  ] as const)(
+    "is revoked in the background for the rest of one TTL, if that can help after %s",
+    async (code, calls) => {
+      const lease = await grant();
+      const revocations: StepOptions[] = [];
+      const revokeLease = async (_id: bigint, options: StepOptions): Promise<never> => {
+        if (revocations.push(options) === 1) world.advance(3_000);
+        throw new SynodError(code);
+      };
+      Object.assign(client, { revokeLease });
+      await lease.end();
+      expect(revocations).toMatchObject(calls);
+      if (calls.length > 1) expect(revocations[1]?.signal).toBe(client.clusterLeft);
+    },
+  );
 
   it.each(["refuse", "swallow"] as const)(
     "is lost a tenth of its TTL before the cluster can end it (%s)",
