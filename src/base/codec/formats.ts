@@ -13,5 +13,5 @@ export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
  * The format of a data directory, and of a backup. All others are refused. Until a release is tagged, formats change in
  * place: raise both numbers whenever the same bytes would get another meaning.
  */
-export const DIRECTORY_FORMAT = 16;
-export const BACKUP_FORMAT = 14;
+export const DIRECTORY_FORMAT = 17;
+export const BACKUP_FORMAT = 15;

@@ -6,7 +6,11 @@ import type { Steps } from "../steps.ts";
  * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
  */
 const EXPIRED_LEASES_PER_MS = 10;
-const EXPIRED_LEASES_PER_COMMAND = 10_000;
+/**
+ * Renewals wait behind a whole command, so it must be short even on a tenth of a core. Log time advances about four
+ * times a second, so about 4,000 leases end in a second.
+ */
+const EXPIRED_LEASES_PER_COMMAND = 1_000;
 
 /**
  * Ends the leases that have expired by `logTimeMs`, and deletes their keys. `elapsedMs` is how far log time has just

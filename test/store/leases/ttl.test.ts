@@ -106,13 +106,13 @@ test("keys with TTLs stay within the memory of an access rule, and leave its lea
 test("leases that expire together end at a bounded rate, a lock's first, and the same ones on a restarted member", () => {
   const machines = [new Machine(), new Machine()] as const;
   for (const machine of machines) {
-    for (let batch = 0; batch < 11; batch++) machine.run({ then: many(`${batch}`, 1_000) });
+    for (let batch = 0; batch < 3; batch++) machine.run({ then: many(`${batch}`, 1_000) });
     machine.grant(2n ** 63n - 1n, 5_000);
     if (machine === machines[1]) restart(machine);
     machine.advanceTo(5_001);
-    expect([machine.text("9/998"), machine.text("9/999"), machine.state.nextDeadlineMs()]).toEqual([null, "1", 5_000]);
-    const left = [5_001, 5_051, 5_251].map((timeMs) => machine.advanceTo(timeMs) && machine.state.counts.leases);
-    expect(left).toEqual([991, 491, 0]);
+    expect([machine.text("0/998"), machine.text("0/999"), machine.state.nextDeadlineMs()]).toEqual([null, "1", 5_000]);
+    const left = [5_001, 5_051, 5_301, 5_551].map((timeMs) => machine.advanceTo(timeMs) && machine.state.counts.leases);
+    expect(left).toEqual([1_991, 1_491, 491, 0]);
   }
 });
 
