@@ -67,4 +67,5 @@ it("synod compact deletes the revisions before the given one, or all but the new
     (await fetch(`${url}/v1/kv/a?revision=${revision}`)).status;
   expect([await compact("3"), await statusOf(2), await statusOf(3)]).toEqual([0, 410, 200]);
   expect([await compact(), await statusOf(3), await statusOf(4)]).toEqual([0, 410, 200]);
+  expect([await compact(), await compact("3")]).toEqual([0, 1]);
 });

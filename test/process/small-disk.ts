@@ -39,6 +39,17 @@ export class SmallDisk {
     return new SmallDisk(directory, image);
   }
 
+  /** Changes the size of a tmpfs while it is in use. */
+  resize(bytes: number): void {
+    execFileSync("mount", ["-o", `remount,size=${bytes}`, this.directory]);
+  }
+
+  /** Makes all writes to ext4 hang while `body` runs. */
+  async frozen(body: () => Promise<void>): Promise<void> {
+    execFileSync("fsfreeze", ["--freeze", this.directory]);
+    await body().finally(() => execFileSync("fsfreeze", ["--unfreeze", this.directory]));
+  }
+
   readOnly(readOnly: boolean): void {
     execFileSync("mount", ["-o", `remount,${readOnly ? "ro" : "rw"}`, this.directory]);
   }

@@ -51,7 +51,7 @@ export const ERRORS = {
   SYNOD_ERR_BUSY: temporary(503, "Too many requests are waiting. This one was not executed. Retry with a delay."),
   SYNOD_ERR_NO_SPACE: temporary(
     507,
-    "The members are out of disk space or memory. Nothing was changed. Deleting keys still works, and makes room.",
+    "The members are out of disk space or memory. Nothing was changed. Deleting keys frees memory, but a full disk usually needs a larger volume.",
   ),
   SYNOD_ERR_QUOTA: final(
     507,

@@ -59,7 +59,8 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   // because the delete has succeeded.
   const point = ["--revision", String(revision - 1), "--if-cluster", await clusterOf(raw).catch(() => "ID")];
   process.stderr.write(
-    `To undo this for the keys without a lease or TTL: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`,
+    `To undo this for the keys without a lease or TTL: ${undoLine(command, prefix, ...point, "--only-deleted")}\n` +
+      "That works only until the history is compacted, which may be at once if memory or disk space is short.\n",
   );
 }
 

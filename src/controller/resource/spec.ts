@@ -34,7 +34,7 @@ const storage = object(
   {
     size: required(
       string(
-        `The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data.
+        `The size of each volume, such as 1Gi, and at least 64Mi. With twice a member's memory, data cannot fill it.
         The size can be increased if the storage class allows volume expansion. It can be reduced only while
         Degraded has the reason VolumesCannotGrow.`,
         {

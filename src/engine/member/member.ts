@@ -22,6 +22,7 @@ import { faultOfPeer } from "./peers/peer-check.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { ReadAnswer } from "./reads/read-router.ts";
 import type { MemoryQuota } from "./quota/memory-quota.ts";
+import { NO_SPACE } from "./quota/no-space.ts";
 import { healthOf, MemberStatus, type Problem, type StatusView } from "./status.ts";
 import type { Wait } from "./request-timeouts.ts";
 import { Context } from "./context.ts";
@@ -417,6 +418,12 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   get diskFull(): boolean {
     return this.#components.space.full;
+  }
+
+  /** Why the cluster refuses writes that grow the state. Only the leader reports full disks. */
+  get refusals(): string[] {
+    const disk = this.#context.core.leads && this.#components.space.refusesGrowth;
+    return [...(this.memory.exhausted ? [NO_SPACE.memory] : []), ...(disk ? [NO_SPACE.disk] : [])];
   }
 
   get problem(): Problem | null {

@@ -19,6 +19,12 @@ export function decodeOrCorrupt<T>(file: string, offset: number, decode: () => T
   }
 }
 
+/** Adds `path` to an error that lacks it. Node.js names no file in the error of a read, a write or a sync. */
+export function withPath<E>(error: E, path: string): E {
+  if (error instanceof Error && !error.message.includes(path)) error.message += ` '${path}'`;
+  return error;
+}
+
 /** Whether an operation failed because the disk is full or the user's quota is used up. */
 export function isNoSpace(error: unknown): boolean {
   const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;

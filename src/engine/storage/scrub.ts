@@ -110,10 +110,6 @@ async function readDirect<T>({ fileSystem }: Scrub, path: string, read: (file: F
   try {
     file = await fileSystem.open(path, "reread");
     return await read(file);
-  } catch (error) {
-    // Add the path, because the error of a failed read does not name its file.
-    if (error instanceof Error && !error.message.includes(path)) error.message = `${path}: ${error.message}`;
-    throw error;
   } finally {
     await file?.close();
   }

@@ -47,6 +47,14 @@ export class StoreMember extends Member<StoreState> {
     return this.#holds.add(revision);
   }
 
+  override get refusals(): string[] {
+    const kinds = [...new Set(this.state.alarms.map(({ kind }) => kind))];
+    const texts = kinds.map(
+      (kind) => `The alarm ${kind} stops writes on the etcd port until \`etcdctl alarm disarm\`.`,
+    );
+    return [...super.refusals, ...texts];
+  }
+
   get watches(): Pick<MemberWatches, "size" | "lag" | "lagMs"> {
     return this.#watches;
   }

@@ -47,7 +47,7 @@ export class LogServer {
       return await parts.storage.readValues(from, Math.min(last, log.truncatedThrough) as Slot, maxBytes);
     } catch (error) {
       if (!this.#context.status.has("stopping")) this.#failed(error);
-      throw new SynodError("SYNOD_ERR_DISK", "This member cannot read its WAL. Ask another one.");
+      throw new SynodError("SYNOD_ERR_DISK", "This member cannot read its WAL, and logs which file. Ask another one.");
     }
   }
 

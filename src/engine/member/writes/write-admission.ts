@@ -8,6 +8,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { Result } from "../../state-machine.ts";
 import { isForgotten } from "../../state/results.ts";
 import { weightOfSize } from "../../state/weight.ts";
+import { noSpaceError } from "../quota/no-space.ts";
 import type { Context } from "../context.ts";
 import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
 import type { MemoryQuota } from "../quota/memory-quota.ts";
@@ -63,11 +64,6 @@ const PACED_SHARE = 3 / 4;
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the bytes that a proposal and its timestamp add to each command, even when it holds only one. */
 export const PROPOSAL_OVERHEAD_BYTES = 64;
-/**
- * The message of `SYNOD_ERR_NO_SPACE` at the memory quota. The default message is vaguer, because it also covers disks.
- */
-const NO_MEMORY =
-  "The state has reached the members' memory quota. Nothing was changed. Delete data, or give the members more memory.";
 
 /** Writes that may leave the queue now, and whether the next turn of the event loop could take more. */
 export interface Admitted {
@@ -220,7 +216,7 @@ export class WriteAdmission {
 
   #refuseForQuota(writes: readonly Write[]): void {
     if (writes.length > 0) this.#context.parts.observer.proposalsEnded("memoryFull", writes.length);
-    for (const write of writes) this.answer(write, new SynodError("SYNOD_ERR_NO_SPACE", NO_MEMORY));
+    for (const write of writes) this.answer(write, noSpaceError("memory"));
   }
 
   /** Takes the writes that this member may forward to `leader` now. */

@@ -7,6 +7,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
 import type { Result } from "../../state-machine.ts";
 import { encodeEngineCommand, timestampCommand } from "../../state/commands.ts";
+import { noSpaceError } from "../quota/no-space.ts";
 import type { Context } from "../context.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import type { SpaceGuard } from "../quota/space-guard.ts";
@@ -249,7 +250,7 @@ export class WriteRouter {
       case "busy":
         return this.#fail(proposalId, busyAtLimit("pendingWrites"));
       case "diskFull":
-        return this.#fail(proposalId, new SynodError("SYNOD_ERR_NO_SPACE"));
+        return this.#fail(proposalId, noSpaceError("disk"));
       case "unknown":
         return this.#retryOrGiveUp(proposalId);
     }

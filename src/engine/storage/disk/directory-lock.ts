@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { SynodError } from "../../../base/errors/synod-error.ts";
+import { withPath } from "../errors.ts";
 
 const DESCRIPTORS = "/dev/fd";
 const SQLITE_BUSY = 5;
@@ -96,7 +97,7 @@ const lockFile: TryLock = (path) => {
     database.close();
     const { errcode } = error as { readonly errcode?: number };
     if (errcode === SQLITE_BUSY || LOCK_FAILURES.includes(errcode)) return null;
-    throw error;
+    throw withPath(error, path);
   }
 };
 

@@ -1,9 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { close, constants, fdatasync, fstat, ftruncate, open, read, write } from "node:fs";
+import { close, constants, fdatasync, fstat, ftruncate, open, read, readlinkSync, write } from "node:fs";
 import { mkdir, open as openFile, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { assert } from "../../../base/codec/assert.ts";
+import { withPath } from "../errors.ts";
 import { DiskThread } from "./disk-thread.ts";
 import { twoStepWriter } from "./two-step-writer.ts";
 import { lockDirectory } from "./directory-lock.ts";
@@ -45,7 +46,7 @@ export class NodeFileSystem implements FileSystem {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "ENOENT" || code === "ENOTDIR") return null;
-      throw error;
+      throw withPath(error, path);
     }
   }
 
@@ -64,7 +65,7 @@ export class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     const directory = await whenFilesAreFree(() => openFile(path, "r"), this.#waiting);
     try {
-      await directory.sync();
+      await directory.sync().catch((error: unknown) => Promise.reject(withPath(error, path)));
     } finally {
       await directory.close();
     }
@@ -75,7 +76,7 @@ export class NodeFileSystem implements FileSystem {
     return {
       write: (file, bytes, position, onDone) => {
         if (file instanceof NodeFileHandle && bytes.length <= DiskThread.MAX_BYTES)
-          thread.write(file.fd, bytes, position, onDone);
+          thread.write(file.fd, bytes, position, (error) => onDone(error && file.named(error)));
         else twoStepWriter.write(file, bytes, position, onDone);
       },
       close: () => thread.close(),
@@ -107,29 +108,36 @@ async function openDirect(path: string): Promise<FileHandle> {
 
 async function openHandle(path: string, mode: OpenMode): Promise<FileHandle> {
   const permissions = mode === "create" ? await privateMode("file", path) : undefined;
-  return new NodeFileHandle(await promisify(open)(path, OPEN_FLAGS[mode], permissions), mode === "reread");
+  return new NodeFileHandle(await promisify(open)(path, OPEN_FLAGS[mode], permissions), path, mode === "reread");
 }
 
 /** Wraps a plain file descriptor, so that the disk thread can use the file too. */
 class NodeFileHandle implements FileHandle {
   readonly fd: number;
+  readonly #path: string;
   readonly #direct: boolean;
+  readonly #fail = (error: unknown): Promise<never> => Promise.reject(this.named(error));
 
-  constructor(fd: number, direct: boolean) {
+  constructor(fd: number, path: string, direct: boolean) {
+    this.#path = path;
     this.#direct = direct;
     this.fd = fd;
   }
 
+  /** Adds the file's path to `error`. Asks Linux for it, because the file may have been renamed or opened via /proc. */
+  named<E>(error: E): E {
+    try {
+      return withPath(error, readlinkSync(`/proc/self/fd/${this.fd}`));
+    } catch {
+      return withPath(error, this.#path);
+    }
+  }
+
   async write(bytes: Uint8Array, position: number): Promise<void> {
     for (let done = 0; done < bytes.length;) {
-      const { bytesWritten: written } = await promisify(write)(
-        this.fd,
-        bytes,
-        done,
-        bytes.length - done,
-        position + done,
-      );
-      if (written === 0) throw new Error("write() wrote 0 bytes");
+      const writing = promisify(write)(this.fd, bytes, done, bytes.length - done, position + done);
+      const { bytesWritten: written } = await writing.catch(this.#fail);
+      if (written === 0) throw this.named(new Error("write() wrote 0 bytes"));
       done += written;
     }
   }
@@ -137,10 +145,11 @@ class NodeFileHandle implements FileHandle {
   async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     assert(into === undefined || into.length >= length, "the memory of a read has room for it");
     const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
-    if (this.#direct) return readDirect(this.fd, position, bytes);
+    if (this.#direct) return readDirect(this.fd, position, bytes).catch(this.#fail);
     let done = 0;
     while (done < length) {
-      const { bytesRead: got } = await promisify(read)(this.fd, bytes, done, length - done, position + done);
+      const reading = promisify(read)(this.fd, bytes, done, length - done, position + done);
+      const { bytesRead: got } = await reading.catch(this.#fail);
       if (got === 0) break;
       done += got;
     }
@@ -148,19 +157,19 @@ class NodeFileHandle implements FileHandle {
   }
 
   async size(): Promise<number> {
-    return (await promisify(fstat)(this.fd)).size;
+    return (await promisify(fstat)(this.fd).catch(this.#fail)).size;
   }
 
   truncate(size: number): Promise<void> {
-    return promisify(ftruncate)(this.fd, size);
+    return promisify(ftruncate)(this.fd, size).catch(this.#fail);
   }
 
   datasync(): Promise<void> {
-    return promisify(fdatasync)(this.fd);
+    return promisify(fdatasync)(this.fd).catch(this.#fail);
   }
 
   close(): Promise<void> {
-    return promisify(close)(this.fd);
+    return promisify(close)(this.fd).catch((error: unknown) => Promise.reject(withPath(error, this.#path)));
   }
 }
 

@@ -101,6 +101,7 @@ export const status = shape<Status>(
     keys: about("The fingerprints of the cluster keys that the member accepts.", listOf(text)),
     security,
     diskFull: boolean,
+    refusals: about("Why some writes are refused: full memory, full disks, or one of etcd's alarms.", listOf(text)),
     archive: about("The worst of the archives.", archive),
     archives: listOf(archive),
     cpuThrottled: about("The share of the last minute, from 0 to 1, in which the CPU limit throttled it.", number),
@@ -126,7 +127,19 @@ export const status = shape<Status>(
     version: text,
     stateVersion: integer,
   },
-  ["origin", "forks", "archive", "archives", "timings", "bootstrap", "restoring", "waiting", "mismatch", "etcd"],
+  [
+    "origin",
+    "forks",
+    "refusals",
+    "archive",
+    "archives",
+    "timings",
+    "bootstrap",
+    "restoring",
+    "waiting",
+    "mismatch",
+    "etcd",
+  ],
 );
 
 const entry = shape<MemberEntry>({

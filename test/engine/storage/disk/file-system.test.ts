@@ -1,9 +1,10 @@
 import { constants, readFileSync } from "node:fs";
-import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
+import { PinnedDirectory } from "../../../../src/engine/storage/disk/pinned-directory.ts";
 import { VolatileFileSystem } from "../../../harness/process/volatile-file-system.ts";
 
 let directory = "";
@@ -27,6 +28,38 @@ it.runIf(process.platform === "linux")(
     expect(Number.parseInt(flags, 8) & constants.O_DIRECT).toBe(constants.O_DIRECT);
   },
 );
+
+it.runIf(process.platform === "linux")("each failed operation names its file, also after a rename", async () => {
+  const [files, path, byte] = [
+    new PinnedDirectory(new NodeFileSystem(), directory),
+    join(directory, "new"),
+    new Uint8Array(1),
+  ];
+  await files.pin();
+  await mkdir(join(directory, "old"));
+  await writeFile(join(directory, "lock"), "not a database ".repeat(100));
+  // A directory can be opened, but not read or written. Devices and /proc cannot be synced.
+  const [file, device] = [
+    await files.open(join(directory, "old"), "read"),
+    await new NodeFileSystem().open("/dev/null", "write"),
+  ];
+  await files.rename(join(directory, "old"), path);
+  const writer = files.durableWriter();
+  const operations: [string, () => Promise<unknown>][] = [
+    [path, () => file.read(0, 1)],
+    [path, () => file.write(byte, 0)],
+    [path, () => file.truncate(0)],
+    [path, () => files.readFile(path)],
+    [path, () => files.open(path, "reread").then((again) => again.read(0, 1).finally(() => again.close()))],
+    [path, () => new Promise((_, reject) => writer.write(file, byte, 0, reject))],
+    ["/dev/null", () => device.datasync()],
+    ["/proc", () => new NodeFileSystem().syncDirectory("/proc")],
+    [join(directory, "lock"), () => files.lock(join(directory, "lock"))],
+  ];
+  for (const [named, operation] of operations)
+    await expect.soft(operation(), String(operation)).rejects.toThrow(` '${named}'`);
+  await Promise.all([writer.close(), file.close(), device.close(), files.close()]);
+});
 
 describe.each([
   ["real", () => new NodeFileSystem()],
