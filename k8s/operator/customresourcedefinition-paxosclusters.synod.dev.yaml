@@ -130,7 +130,7 @@ spec:
                       message: storage.storageClassName cannot be changed, because volumes cannot move to another storage class. If the cluster has never started, delete it and its claims, and create it again
                   properties:
                     size:
-                      description: The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data. The size can be increased if the storage class allows volume expansion. It can be reduced only while Degraded has the reason VolumesCannotGrow.
+                      description: The size of each volume, such as 1Gi, and at least 64Mi. With twice a member's memory, data cannot fill it. The size can be increased if the storage class allows volume expansion. It can be reduced only while Degraded has the reason VolumesCannotGrow.
                       type: string
                       maxLength: 32
                       default: 1Gi

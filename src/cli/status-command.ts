@@ -53,7 +53,7 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   const all = [status, ...others.map(({ found }) => found)];
   const lists = [...forkNotes(all), ...all.map(listNote)];
   const lost = oldCopiesNote(all.filter((each) => each !== null)) ?? lostNote(status);
-  const { refusals = [] } = all.find((each) => each?.role === "leader") ?? status;
+  const { refusals } = all.find((each) => each?.role === "leader") ?? status;
   const notes = [
     originNote(status),
     ...(status.archives ?? []).map(archiveNote),

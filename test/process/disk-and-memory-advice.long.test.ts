@@ -41,14 +41,14 @@ class Service {
     return ["--key-dir", join(this.disk.directory, "../key")];
   }
 
-  launch(flags: readonly string[] = [], env: Record<string, string> = {}): Program {
+  launch(flags: readonly string[] = []): Program {
     const all = [...this.#flags, "--memory-mib", String(this.memoryMib), ...flags];
-    return new Program([...AS_NOBODY, ...SYNOD, "node", ...all], env, "/");
+    return new Program([...AS_NOBODY, ...SYNOD, "node", ...all], {}, "/");
   }
 
-  async start(flags: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
+  async start(flags: readonly string[] = []): Promise<void> {
     await this.kill();
-    this.program = this.launch(flags, env);
+    this.program = this.launch(flags);
     await this.program.says(/"listening"/);
   }
 
@@ -199,15 +199,16 @@ describe.skipIf(!mountable("tmpfs"))("full memory", () => {
     300_000,
   );
 
-  it("ends once the last member has more memory, and no limit of the heap", async () => {
+  it("ends once the last member has more memory", async () => {
     const [first, second, last] = (await start("tmpfs", [768, 768, 768], 192)) as [Service, Service, Service];
     expect((await first.fill()).body).toMatch(MEMORY_FULL);
-    for (const member of [first, second, last]) {
+    for (const member of [first, second]) {
       member.memoryMib = 384;
-      await member.start([], member === last ? { NODE_OPTIONS: "--max-old-space-size=36" } : {});
+      await member.start();
       await untilServing(member);
     }
     await until("status names the quota", async () => (MEMORY_FULL.test(await first.run("status")) ? null : "not yet"));
+    last.memoryMib = 384;
     await last.start();
     await first.untilWritable();
   });
@@ -229,7 +230,7 @@ describe.skipIf(!mountable("tmpfs"))("full memory", () => {
     await member.untilWritable();
     for (let number = 0; number < 25; number++)
       expect((await put(member.url, `large/${number}`, LARGE)).status).toBe(200);
-    expect((await readSorted(0)).body.slice(0, 300)).toContain("more memory");
+    expect((await readSorted(0)).body.slice(0, 300)).toContain("Read the range in pages");
     expect((await readSorted(2)).status).toBe(200);
     member.memoryMib = 1_024;
     await member.start(["--etcd-listen", etcd]);

@@ -200,7 +200,7 @@ export interface Status {
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
   /** Why some writes are refused even by a ready member: full memory, full disks, or one of etcd's alarms. */
-  readonly refusals?: readonly string[] | undefined;
+  readonly refusals: readonly string[];
   /** The progress of the backup archive. Only a member that serves the key-value store reports it. */
   readonly archive?: ArchiveStatus;
   /** The status of each backup archive whose archiver has reported, worst first. `archive` is the first of them. */

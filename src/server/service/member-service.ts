@@ -346,7 +346,7 @@ export class MemberService<M extends Member = Member> implements Service {
       keys: this.parts.keys?.fingerprints ?? [],
       security: this.parts.security(),
       diskFull: this.#member?.diskFull ?? false,
-      refusals: this.#member?.refusals,
+      refusals: this.#member?.refusals ?? [],
       cpuThrottled: this.parts.cpu.share,
       ...(this.#member === null ? {} : { timings: timingsOf(this.#member) }),
       ...this.parts.joining?.(),

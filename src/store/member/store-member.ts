@@ -1,6 +1,7 @@
 import type { Watch, WatchReader, WatchRequest } from "../watch-types.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import { Member } from "../../engine/member/member.ts";
+import type { Alarm } from "../alarms.ts";
 import { COMMANDS } from "../command-table.ts";
 import type { StoreState } from "../store-state.ts";
 import { commandStart } from "../etcd-users/etcd-principal.ts";
@@ -48,11 +49,8 @@ export class StoreMember extends Member<StoreState> {
   }
 
   override get refusals(): string[] {
-    const kinds = [...new Set(this.state.alarms.map(({ kind }) => kind))];
-    const texts = kinds.map(
-      (kind) => `The alarm ${kind} stops writes on the etcd port until \`etcdctl alarm disarm\`.`,
-    );
-    return [...super.refusals, ...texts];
+    const stop = ({ kind }: Alarm) => `The alarm ${kind} stops writes on the etcd port until \`etcdctl alarm disarm\`.`;
+    return [...super.refusals, ...new Set(this.state.alarms.map(stop))];
   }
 
   get watches(): Pick<MemberWatches, "size" | "lag" | "lagMs"> {

@@ -40,6 +40,7 @@ const status: Status = {
     problems: [],
   },
   diskFull: false,
+  refusals: [],
   cpuThrottled: 0,
   version: "1",
   stateVersion: 2,

@@ -208,6 +208,7 @@ export class FakeService implements Service {
         problems: [],
       },
       diskFull: false,
+      refusals: [],
       cpuThrottled: 0,
       version: "0.0.1",
       stateVersion: 2,

@@ -127,19 +127,7 @@ export const status = shape<Status>(
     version: text,
     stateVersion: integer,
   },
-  [
-    "origin",
-    "forks",
-    "refusals",
-    "archive",
-    "archives",
-    "timings",
-    "bootstrap",
-    "restoring",
-    "waiting",
-    "mismatch",
-    "etcd",
-  ],
+  ["origin", "forks", "archive", "archives", "timings", "bootstrap", "restoring", "waiting", "mismatch", "etcd"],
 );
 
 const entry = shape<MemberEntry>({
