@@ -183,6 +183,6 @@ function canceled(): EtcdError {
 function responseTooLarge(): EtcdError {
   return new EtcdError(
     Code.resourceExhausted,
-    "The member has no memory left for a response of this size. Read the range in pages, with a limit.",
+    "The member has no memory left for a response of this size. Read the range unsorted and in pages, or give the member more memory.",
   );
 }

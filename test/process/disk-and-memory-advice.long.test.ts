@@ -213,29 +213,24 @@ describe.skipIf(!mountable("tmpfs"))("full memory", () => {
     await first.untilWritable();
   });
 
-  it("for a response ends with smaller pages, or with more memory", async () => {
+  it("for a sorted range ends with unsorted pages, or with more memory", async () => {
     const [member] = await start("tmpfs", [2_048], 192);
     const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const readSorted = (limit: number): Promise<Answer> => {
-      const range = {
-        key: btoa("large/"),
-        range_end: btoa("large0"),
-        sort_target: "MOD",
-        sort_order: "DESCEND",
-        limit,
-      };
+    const read = (order: object): Promise<Answer> => {
+      const range = { key: btoa("large/"), range_end: btoa("large0"), limit: 2, ...order };
       return call(`http://${etcd}/v3/kv/range`, { method: "POST", body: JSON.stringify(range) });
     };
+    const sorted = { sort_target: "MOD", sort_order: "DESCEND" };
     await member.start(["--etcd-listen", etcd]);
     await member.untilWritable();
     for (let number = 0; number < 25; number++)
       expect((await put(member.url, `large/${number}`, LARGE)).status).toBe(200);
-    expect((await readSorted(0)).body.slice(0, 300)).toContain("Read the range in pages");
-    expect((await readSorted(2)).status).toBe(200);
+    expect((await read(sorted)).body.slice(0, 300)).toContain("unsorted and in pages, or give the member more memory");
+    expect((await read({})).status).toBe(200);
     member.memoryMib = 1_024;
     await member.start(["--etcd-listen", etcd]);
     await member.untilWritable();
-    expect((await readSorted(0)).status).toBe(200);
+    expect((await read(sorted)).status).toBe(200);
   });
 
   it("is told apart from etcd's alarms, which end when they are disarmed", async () => {
