@@ -116,7 +116,7 @@ class NodeFileHandle implements FileHandle {
   readonly fd: number;
   readonly #path: string;
   readonly #direct: boolean;
-  readonly #fail = (error: unknown): Promise<never> => Promise.reject(this.named(error));
+  readonly #fail = (failure: unknown): Promise<never> => Promise.reject(this.named(failure));
 
   constructor(fd: number, path: string, direct: boolean) {
     this.#path = path;
