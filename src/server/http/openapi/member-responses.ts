@@ -101,6 +101,7 @@ export const status = shape<Status>(
     keys: about("The fingerprints of the cluster keys that the member accepts.", listOf(text)),
     security,
     diskFull: boolean,
+    refusals: about("Why some writes are refused: full memory, full disks, or one of etcd's alarms.", listOf(text)),
     archive: about("The worst of the archives.", archive),
     archives: listOf(archive),
     cpuThrottled: about("The share of the last minute, from 0 to 1, in which the CPU limit throttled it.", number),
