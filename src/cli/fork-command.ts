@@ -8,7 +8,7 @@ Such a member stops serving and keeps its directory, which may hold the last cop
 
 1. Save its keys: synod fork export --data DIRECTORY > kept.jsonl
 2. Compare them with the output of synod kv export, and write back what is missing.
-3. Empty its directory: synod member reset ID --discard-fork --endpoint ITS_URL
+3. If step 1 exited with 0, delete its data for good: synod member reset ID --discard-fork --endpoint ITS_URL
 4. Clear the alarm: synod fork clear
 
 A replica of synod-replica also raises the alarm if only its state differs. It is then not fenced, and needs none of

@@ -3,6 +3,7 @@ import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverDirectory } from "../backup/restore/recover.ts";
 import { readBackup } from "../backup/archive/backup-location.ts";
 import { withoutClusterOption } from "../backup/archive/choose-timeline.ts";
+import { orAdvise, writing } from "../backup/files/local-files.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { count } from "../base/text/printable.ts";
 import { inSocketDirectory } from "../etcd/process/socket-directory.ts";
@@ -46,7 +47,11 @@ export function recoverCommand(): Command {
   return orOnKubernetes(local, from.argParser(parseMemberName))
     .addOption(yesOption())
     .action((flags: RecoverFlags | RecoveryFlags) =>
-      "kubernetes" in flags ? replaceOnKubernetes({ ...flags, verb: "recover" }) : recover(flags),
+      "kubernetes" in flags
+        ? replaceOnKubernetes({ ...flags, verb: "recover" })
+        : writing(flags.data, () => recover(flags)).catch(
+            orAdvise("Or run this command as the owner of its files, or as root."),
+          ),
     );
 }
 

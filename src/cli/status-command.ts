@@ -163,7 +163,7 @@ function oldCopiesNote(all: readonly Status[]): string | null {
   return (
     `\n${copies.message}\nStop all members, and run this with the data directory of ${copies.newest}:\n` +
     `  synod recover --data DIRECTORY --peers ${shellWord(formatPeers(voters))}\n` +
-    "Then start it, and the others with empty directories. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
+    "If that exits with 0, start it, and the others with empty directories. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
   );
 }
 

@@ -236,11 +236,11 @@ it("works with a warning while the files of a dead cluster are unreadable", asyn
   // The cluster does need its own full backup.
   const [own = ""] = globSync(`${archive}/${cluster}*.backup`);
   chmodSync(own, 0);
-  const failing = person.start(`${unprivileged} backup run ${archive}`);
-  await failing.says(/Cannot|would not give/);
-  await end(failing, "SIGKILL");
-  expect(failing.output).toMatch(/Cannot keep a full backup.*EACCES/);
   await person.run(`${unprivileged} backup check ${archive}`, 1);
+  const repairing = person.start(`${unprivileged} backup run ${archive}`);
+  await repairing.says(/Saved and checked|Cannot|would not give/);
+  await end(repairing, "SIGKILL");
+  expect(repairing.output).toMatch(/because a restore needs an unreadable file.\nSaved and checked/);
   chmodSync(own, 0o600);
   await end(member);
   await person.run(`${unprivileged} recover --data live --archive ${archive} --yes`);

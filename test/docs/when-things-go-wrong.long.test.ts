@@ -1,11 +1,11 @@
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/index.ts";
 import { STEP_TIMEOUT_MS } from "../harness/process/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { end } from "../backup/archiver/archiving.ts";
-import { Person } from "../backup/revert/person.ts";
+import { Operator } from "./operator.ts";
 import { BLOCKS } from "./snippets/blocks.ts";
 
 const blocks = BLOCKS.filter(({ page }) => page === "docs/how-to/when-things-go-wrong.md");
@@ -15,24 +15,19 @@ const KEYS = 40;
 it("the local commands of the page lead through all three disasters", { timeout: 240_000 }, async () => {
   const commands = blocks
     .filter(({ language, code }) => language === "sh" && !/--kubernetes|kubectl|helm /.test(code))
-    .flatMap(({ code }) => code.replaceAll("\\\n", "").trim().split("\n"));
+    .flatMap(({ code }) => code.replaceAll("\\\n", "").trim().split(/\n\s*/));
   const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const peers = `--peers ${NAMES.map((name, index) => `${name}=${endpoints[index]}`).join()}`;
   /** All members share this machine, so only their addresses and directories differ from the page. */
   const on = (name: string, command = `${commands.shift()}`): string =>
-    command
-      .replace(/--peers \S+/, peers)
-      .replace("/var/lib/synod/member", name)
-      .replace("--name a", `--name ${name}`);
-  const person = new Person({ SYNOD_ENDPOINT: endpoints.join() });
-  mkdirSync(join(person.directory, "key"));
-  writeFileSync(join(person.directory, "key/current"), "7a".repeat(32), { mode: 0o600 });
+    person.adapt(command, name).replace(/--peers \S+/, peers);
+  const person = new Operator({ SYNOD_ENDPOINT: endpoints.join() }, [...NAMES, "backups"]);
   const start = () =>
-    NAMES.map((name) => person.start(`synod node --name ${name} --data ${name} --key-dir key ${peers}`));
+    NAMES.map((name) => person.serve(`synod node --name ${name} --data ${name}/member --key-dir key ${peers}`));
   let running = start();
   const lose = async (names: readonly string[]): Promise<void> => {
     await Promise.all(running.map((program) => end(program, "SIGKILL")));
-    for (const name of names) rmSync(join(person.directory, name), { recursive: true });
+    for (const name of names) rmSync(join(person.directory, name, "member"), { recursive: true });
   };
   const connect = (): SynodClient => new SynodClient({ endpoints, timeoutMs: STEP_TIMEOUT_MS });
   const expectKeys = async (): Promise<void> => {
@@ -47,7 +42,7 @@ it("the local commands of the page lead through all three disasters", { timeout:
       .toBe(revision);
   };
   for (let key = 1; key <= KEYS; key++) await client.put(`config/${key}`, "value");
-  running.push(person.start("synod backup run backups/demo --key-dir key"));
+  running.push(person.serve("synod backup run backups/demo --key-dir key"));
   await archived();
 
   await client.delete({ prefix: "config/" });
@@ -69,16 +64,16 @@ it("the local commands of the page lead through all three disasters", { timeout:
   await lose(["b", "c"]);
   const recover = on("a");
   await person.answer(recover, undefined, 1, "n");
-  expect(await person.answer(recover)).toMatch(/At risk:.*\[y\/N\].*a\/replaced-/s);
+  expect(await person.answer(recover)).toMatch(/At risk:.*\[y\/N\].*a\/member\/replaced-/s);
   // Somebody who has interrupted it cannot know how far it got.
   await person.answer(recover);
+  await person.run(on("a"));
   running = start();
   await expectKeys();
 
   await lose(NAMES);
   await person.run(on("a"));
-  const restore = commands.shift();
-  for (const name of NAMES) await person.run(on(name, restore));
+  for (const command of commands.splice(0, 2)) for (const name of NAMES) await person.run(on(name, command));
   running = start();
   await expectKeys();
   expect(commands).toEqual([]);

@@ -12,9 +12,19 @@ export const CORRUPT = ".corrupt";
  */
 const SCRUB = { everyMs: 86_400_000, slowest: 4, fastest: 4_000, filesPerStep: 16 };
 
+/** What it costs to move an unreadable file out of an archive. */
+const WITHOUT = {
+  backup: "a restore may take the access rules of an older backup, which can bring back revoked permissions",
+  segment: "a restore lacks its writes and all later ones, unless a later full backup has them",
+};
+
 /** The result of `read`, or a message that names the corrupt file. A store that fails proves no corruption, and throws. */
 export function orCorruption<T>(store: BackupStore, file: ArchiveFile, read: Promise<T>): Promise<T | string> {
-  return read.catch((error: unknown) => {
+  return read.catch((error: SynodError) => {
+    if (isUnreadable(error)) {
+      const advice = `Without it, ${WITHOUT[file.kind]}. If only this file stays unreadable, move it out of the archive.`;
+      throw new SynodError(error.code, `${asSentence(error.message)} ${advice}`, error.details);
+    }
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_BAD_BACKUP") throw error;
     return isBackup(file) ? `${store.locate(file.name)}: ${error.message}` : error.message;
   });
@@ -26,13 +36,15 @@ export function markCorrupt(store: BackupStore, { name }: ArchiveFile): Promise<
 
 /** Whether the file still has the digest in its name. Throws any error from the store. */
 export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<boolean> {
-  if (isBackup(file)) return fileName(file, (await store.read(file.name, readDigest)) ?? "") === file.name;
-  return typeof (await orCorruption(store, file, readChecksummed(store, file))) !== "string";
+  if (!isBackup(file)) return typeof (await orCorruption(store, file, readChecksummed(store, file))) !== "string";
+  return fileName(file, (await orCorruption(store, file, store.read(file.name, readDigest))) ?? "") === file.name;
 }
 
 /** Reads all files again and again, from the newest on, and marks the corrupt ones. */
 export class Scrubber {
   #lastName = "";
+  /** The name of the file at which the last step failed. */
+  #stuckAt = "";
   #notBeforeMs = -Infinity;
   /** The last file that the scrubber could not read, among those outside the archiver's own timeline. */
   #unreadable: { readonly name: string; readonly message: string } | null = null;
@@ -40,6 +52,13 @@ export class Scrubber {
   /** Names a file of another timeline that could not be verified. */
   get warnings(): string[] {
     return this.#unreadable === null ? [] : [this.#unreadable.message];
+  }
+
+  /** If the scrubber is stuck at one of `files`, reads that file again, and returns the error if it is unreadable. */
+  async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[]): Promise<unknown> {
+    const file = files.find(({ name }) => name === this.#stuckAt);
+    const outcome = file && (await isIntact(store, file).catch((error: unknown) => error));
+    return isUnreadable(outcome) ? outcome : undefined;
   }
 
   /**
@@ -54,10 +73,11 @@ export class Scrubber {
     const rate = Math.min(SCRUB.fastest, Math.max(SCRUB.slowest, total / SCRUB.everyMs));
     const all = files.toSorted((a, b) => (a.name < b.name ? 1 : -1));
     const left = all.filter(({ name }) => name < this.#lastName);
-    this.#notBeforeMs = nowMs;
+    [this.#notBeforeMs, this.#stuckAt] = [nowMs, ""];
     for (const file of (left.length > 0 ? left : all).slice(0, SCRUB.filesPerStep)) {
       if (file.name === this.#unreadable?.name) this.#unreadable = null;
       const isSound = await isIntact(store, file).catch((error: Error) => {
+        this.#stuckAt = file.name;
         if (!isUnreadable(error) || idOf(file) === idOf(own)) throw error;
         this.#unreadable = { name: file.name, message: asSentence(error.message) };
       });

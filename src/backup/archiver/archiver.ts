@@ -84,6 +84,8 @@ export class Archiver {
   #writer: TimelineWriter | null = null;
   #inspection: Inspection | null = null;
   #untidy: Inspection | null = null;
+  /** While the end of the timeline is unreadable: the name of the full backup that was the newest when that began. */
+  #unreadableFrom: string | undefined;
   /** When the log was last read, and when the last copy ended if it succeeded. */
   #readMs = 0;
   #copiedMs = 0;
@@ -237,24 +239,34 @@ export class Archiver {
     const [writer, last] = [this.#writer, this.#inspection];
     if (writer === null) return;
     const isRecent = last?.writer === writer && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
-    const { catalog } = isRecent ? last : await this.#inspect(writer);
+    const { catalog } = isRecent ? last : await this.#inspect(writer, true);
     const isStuck = this.#failures.get(COPY)?.text.startsWith("SYNOD_ERR_NO_SPACE") === true;
     if (writer === this.#writer && (await this.#backups.takeIfDue(writer, timelineOf(catalog, writer), isStuck)))
       await this.#inspect(writer);
   }
 
-  async #inspect(writer: TimelineWriter): Promise<Inspection> {
+  /** Throws if a file that a restore of the end needs is unreadable. With `mayRepair`, it tries a full backup first. */
+  async #inspect(writer: TimelineWriter, mayRepair = false): Promise<Inspection> {
     const { store, say, clock, retentionMs } = this.#options;
     const { stored, backup } = writer;
     await store.stage("");
     const catalog = await readCatalog(store);
     const own = timelineOf(catalog, writer);
-    // A restore of this cluster needs the header of its newest full backup, so an unreadable one is a failure.
-    if (own?.unreadable !== undefined) throw own.unreadable;
     await this.#leaveIfForked(writer, own?.end);
+    const newest = own?.files.findLast(isBackup);
+    const needed = own?.files.slice(own.files.findLastIndex(isBackup)) ?? [];
+    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, needed));
+    this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name);
+    if (unreadable !== undefined) {
+      writer.disown();
+      // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
+      const isDue = mayRepair && writer === this.#writer && newest?.name === this.#unreadableFrom;
+      if (!isDue || !(await this.#backups.takeAfterBackOff(writer, "a restore needs an unreadable file")))
+        throw unreadable;
+      return this.#inspect(writer);
+    }
     // Check that a newly seen full backup is this cluster's, because a copy of the cluster may write to the same
     // timeline.
-    const newest = own?.files.findLast(isBackup);
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.writer !== writer);
     writer.compare(
       isNew && (await this.#isForeign(newest)) ? undefined : own,

@@ -173,6 +173,11 @@ export class TimelineWriter {
     this.#isConfirmed = this.backup !== null;
   }
 
+  /** Reports nothing as archived until the next `compare`, so that the cluster's alert fires. The log is still stored. */
+  disown(): void {
+    [this.#earlierSlot, this.#isConfirmed, this.#disowned] = [this.archivedSlot, false, true];
+  }
+
   /** The progress to report to the cluster. Log segments count as archived only once a full backup leads to them. */
   get progress(): Pick<ArchiveReport, "neededAbove" | "archived"> {
     const { backup, stored, timelineNumber } = this;

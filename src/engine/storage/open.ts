@@ -28,6 +28,7 @@ import { SegmentList } from "./wal/segment-list.ts";
 import { SnapshotStore } from "./snapshots/snapshot-store.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { MachineIdentity } from "../state-machine.ts";
+import { shellWord } from "../../base/text/printable.ts";
 import { STORE_IDENTITY } from "../../base/codec/formats.ts";
 
 export interface StorageOptions {
@@ -226,5 +227,7 @@ const NOT_WRITABLE: ReadonlySet<string> = new Set(["EACCES", "EPERM"]);
 function notWritable(directory: string, reason: string): string {
   const user = process.geteuid?.();
   const who = user === undefined ? "This user" : `The user with id ${user}`;
-  return `${who} cannot write to the data directory ${directory}. Make that user its owner, or run synod as another user. The reason: ${reason}`;
+  const chown = `chown -R ${user ?? "USER"} ${shellWord(directory)}`;
+  const cure = `Run synod as another user, or let this one own all files in it (${chown}) and enter its parents.`;
+  return `${who} cannot write to the data directory ${directory}. ${cure} The reason: ${reason}`;
 }

@@ -71,7 +71,7 @@ Unless you have one, start etcd again, stop its clients, and run this with your 
   etcdctl --endpoints ${shellWord(endpoint)} snapshot save etcd.db
 Stop all members of etcd. On one machine, run:
   synod import --from-etcd etcd.db --data ${target} --name ${shellWord(name)} --address ${shellWord(address)}
-Start synod etcd there with etcd's options, but with this data directory:
+If that exits with 0, start synod etcd there with etcd's options, but with this data directory:
   --data-dir ${target}
 Add each other member with etcdctl member add. Replace its options with the printed ones, and give it an empty directory.
 Or import on each machine, with --peers and the value of --initial-cluster in place of --address. Then they join by themselves.`,

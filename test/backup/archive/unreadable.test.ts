@@ -45,6 +45,19 @@ it("never replaces unreadable access rules with those of an older backup", async
   await expect(readArchive(store, {})).rejects.toThrow(/several timelines.*cold storage/);
 });
 
+it.each([
+  ["backup", "can bring back revoked permissions", 0],
+  ["segment", "lacks its writes", 1],
+] as const)("says what it costs to move an unreadable %s away, and then restores", async (kind, cost, lacking) => {
+  const store = new ColdDirectory();
+  const cluster = new ArchivedCluster(store);
+  const file = (await cluster.archive("BsBs")).findLast((each) => each.kind === kind) as ArchiveFile;
+  store.cold = [file];
+  await expect(readArchive(store, {})).rejects.toThrow(new RegExp(`${file.name}.*${cost}.*move it out of the archive`));
+  await store.remove(file.name);
+  expect((await readArchive(store, {})).state.revision).toBe(cluster.state.revision - 2 * lacking);
+});
+
 it("lists the candidates although their last segments are unreadable", async () => {
   const { store, dead } = await deadAndLive();
   store.cold = await dead.archive("s");

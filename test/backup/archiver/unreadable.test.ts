@@ -1,0 +1,75 @@
+// The archive lists a file of the archiver's own timeline, but does not deliver it.
+import { expect, it, vi } from "vitest";
+import { readArchive } from "../../../src/backup/archive/backup-location.ts";
+import { readFactsOnly } from "../../../src/backup/files/backup-reader.ts";
+import { reading } from "../../../src/backup/files/local-files.ts";
+import { put } from "../../store/helpers.ts";
+import { HOUR_MS, namesIn } from "../archive/archived-cluster.ts";
+import { Site } from "./site.ts";
+
+/** An archive with one full backup and one log segment. */
+async function archived() {
+  const site = new Site();
+  const archiver = await site.archive();
+  const write = async (): Promise<void> => {
+    site.own.write(put("key", "later"));
+    await archiver.copy();
+  };
+  await write();
+  const read = site.store.read.bind(site.store);
+  return {
+    site,
+    write,
+    archiver,
+    names: await namesIn(site.store),
+    failReads(fails: (name: string, isHeader: boolean) => boolean): void {
+      const error = Object.assign(new Error("i/o error"), { code: "EIO" });
+      vi.spyOn(site.store, "read").mockImplementation((name, consume) =>
+        fails(name, consume === readFactsOnly) ? reading(name, () => Promise.reject(error)) : read(name, consume),
+      );
+    },
+    /** Runs each task often enough for every file and every back-off. Returns the age that the alert watches. */
+    async work(): Promise<number | undefined> {
+      for (let round = 0; round < 6; round++) {
+        site.clock.advance(HOUR_MS / 60);
+        for (const task of ["copy", "save", "tidy", "report"] as const) await archiver[task]().catch(() => {});
+      }
+      return site.own.service.status().archive?.unarchivedMs;
+    },
+  };
+}
+
+it.each([
+  ["the header of the full backup", ".backup", true],
+  ["the rest of the full backup", ".backup", false],
+  ["a log segment", ".segment", true],
+])("takes one new backup if %s is unreadable", async (_what, suffix, headerToo) => {
+  const { site, names, failReads, work } = await archived();
+  const broken = names.findLast((name) => name.endsWith(suffix));
+  failReads((name, isHeader) => name === broken && (headerToo || !isHeader));
+  await expect(readArchive(site.store, {})).rejects.toThrow(/i\/o error.*move it out of the archive/);
+  expect(await work()).toBe(0);
+  expect(await site.backups()).toHaveLength(2);
+  expect((await readArchive(site.store, {})).state.revision).toBe(3);
+});
+
+it("stores only one backup while nothing is readable, goes on with the log, and reports nothing as archived", async () => {
+  const { site, write, failReads, work } = await archived();
+  failReads(() => true);
+  expect(await work()).toBeGreaterThan(0);
+  await write();
+  failReads(() => false);
+  expect((await readArchive(site.store, {})).state.revision).toBe(4);
+  expect(await work()).toBe(0);
+  expect(await site.backups()).toHaveLength(2);
+});
+
+it("tries again if the new backup could not be stored", async () => {
+  const { site, names, failReads, work } = await archived();
+  failReads((name) => names.includes(name));
+  const add = vi.spyOn(site.store, "add").mockRejectedValue(new Error("full"));
+  expect(await work()).toBeGreaterThan(0);
+  add.mockRestore();
+  expect(await work()).toBe(0);
+  expect(await site.backups()).toHaveLength(2);
+});
