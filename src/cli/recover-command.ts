@@ -49,9 +49,7 @@ export function recoverCommand(): Command {
     .action((flags: RecoverFlags | RecoveryFlags) =>
       "kubernetes" in flags
         ? replaceOnKubernetes({ ...flags, verb: "recover" })
-        : writing(flags.data, () => recover(flags)).catch(
-            orAdvise("Or run this command as the owner of its files, or as root."),
-          ),
+        : writing(flags.data, () => recover(flags)).catch(orAdvise("Or run this as the owner of its files.")),
     );
 }
 

@@ -54,3 +54,15 @@ it.each(["npx synod", "npx --no synod", "A=1 npx vitest", "npm install -g synod"
   "finds that `%s` can fetch a package",
   (command) => expect(command.match(FETCHES)).not.toBeNull(),
 );
+
+it("a guide that writes a service's data directory says who must own it, and when its member may start", () => {
+  const writes = /^ *(sudo )?synod (recover|backup restore|import) .*--data \/var\/lib/m;
+  const sections = FILES.filter(({ path }) => path.startsWith("docs/how-to/"))
+    .flatMap(({ text }) => text.split(/^#+ /m))
+    .filter((section) => writes.test(section));
+  expect(sections.length).toBeGreaterThanOrEqual(5);
+  for (const section of sections) {
+    expect(section).toContain("#who-owns-the-files");
+    expect(section).toMatch(/exited\swith\s0/);
+  }
+});

@@ -43,7 +43,7 @@ export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<b
 /** Reads all files again and again, from the newest on, and marks the corrupt ones. */
 export class Scrubber {
   #lastName = "";
-  /** The name of the file at which the last step failed. */
+  /** The name of the last file that the last step could not read. */
   #stuckAt = "";
   #notBeforeMs = -Infinity;
   /** The last file that the scrubber could not read, among those outside the archiver's own timeline. */

@@ -261,7 +261,7 @@ export class Archiver {
       writer.disown();
       // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
       const isDue = mayRepair && writer === this.#writer && newest?.name === this.#unreadableFrom;
-      if (!isDue || !(await this.#backups.takeAfterBackOff(writer, "a restore needs an unreadable file")))
+      if (!isDue || !(await this.#backups.takeIfDue(writer, own, false, "a restore needs an unreadable file")))
         throw unreadable;
       return this.#inspect(writer);
     }

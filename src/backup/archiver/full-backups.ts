@@ -81,18 +81,13 @@ export class FullBackups {
     this.#signal = signal;
   }
 
-  /** Takes a full backup if `backupReason` gives a reason and the back-off has passed. Returns whether it did. */
-  async takeIfDue(writer: TimelineWriter, timeline: Timeline | undefined, isStuck: boolean): Promise<boolean> {
-    const { retentionMs, clock } = this.#options;
-    const reason = backupReason(writer, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
-    const isRoutine = writer.backup !== null && digestOfRules(timeline?.facts?.rules) === writer.rules;
-    return reason !== null && this.takeAfterBackOff(writer, reason, isRoutine);
-  }
-
-  async takeAfterBackOff(writer: TimelineWriter, reason: string, isRoutine = false): Promise<boolean> {
-    const { say, clock } = this.#options;
-    if (clock.nowMs() < this.#notBeforeMs) return false;
+  /** Takes a full backup if `fault` or `backupReason` gives a reason, after the back-off. Returns whether it did. */
+  async takeIfDue(writer: TimelineWriter, timeline: Timeline | undefined, isStuck: boolean, fault = "") {
+    const { retentionMs, say, clock } = this.#options;
+    const reason = fault || backupReason(writer, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
+    if (reason === null || clock.nowMs() < this.#notBeforeMs) return false;
     say(`Taking a full backup, because ${reason}.`);
+    const isRoutine = !fault && writer.backup !== null && digestOfRules(timeline?.facts?.rules) === writer.rules;
     await this.take(writer);
     this.#inARow = isRoutine || clock.nowMs() - this.#notBeforeMs > SPACING.mostMs ? 1 : this.#inARow + 1;
     this.#notBeforeMs = clock.nowMs() + backOffMs(SPACING, this.#inARow, 0);

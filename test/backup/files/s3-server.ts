@@ -23,6 +23,8 @@ export type Fault = number | "reset" | "hang" | "keep half" | "lose response" | 
 export class S3Server {
   /** The faults for the next requests of each method. Each request takes one. */
   faults: Record<string, Fault[]> = {};
+  /** Answers each read of an object with 403, as without the permission s3:GetObject. */
+  refusesReads = false;
   /** The requests that MinIO has answered. A listing has the method LIST. */
   readonly answered: { readonly method: string; readonly path: string; readonly status: number }[] = [];
   readonly #proxy = createServer((incoming, response) => {
@@ -108,7 +110,8 @@ export class S3Server {
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { method = "", headers } = incoming;
     const url = new URL(incoming.url ?? "", this.#url);
-    const fault = this.faults[method]?.shift();
+    const isRead = method === "GET" && !url.searchParams.has("list-type");
+    const fault = this.refusesReads && isRead ? 403 : this.faults[method]?.shift();
     if (fault === "reset") return incoming.once("data", () => incoming.socket.resetAndDestroy());
     const body = await buffer(incoming);
     if (fault === "hang") return undefined;
