@@ -12,7 +12,7 @@ export const CORRUPT = ".corrupt";
  */
 const SCRUB = { everyMs: 86_400_000, slowest: 4, fastest: 4_000, filesPerStep: 16 };
 
-/** What it costs to move an unreadable file out of an archive. */
+/** The risk of moving an unreadable file out of an archive, for each kind of file. */
 const WITHOUT = {
   backup: "a restore may take the access rules of an older backup, which can bring back revoked permissions",
   segment: "a restore lacks its writes and all later ones, unless a later full backup has them",

@@ -1,7 +1,6 @@
 import { inspect } from "node:util";
 import { loadMachine } from "../load-machine.ts";
 import { readDirectory } from "../../engine/member/disk/read-directory.ts";
-import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { reading } from "../../backup/files/local-files.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
@@ -19,9 +18,11 @@ const UNCUT = { depth: null, maxArrayLength: null, maxStringLength: null };
  * have been acknowledged.
  */
 export async function exportDirectory(flags: { data: string; machine?: string; leased?: true }): Promise<void> {
-  const machine = flags.machine === undefined ? STORE : await loadMachine(flags.machine);
-  const read = () => readDirectory<ReplicatedState>(new NodeFileSystem(), flags.data, machine);
-  const { state, corruption, missing } = await reading(flags.data, read);
+  const { state, corruption, missing } = await reading(flags.data, async () =>
+    flags.machine === undefined
+      ? readDirectory(new NodeFileSystem(), flags.data, STORE)
+      : readDirectory(new NodeFileSystem(), flags.data, await loadMachine(flags.machine)),
+  );
   if (state instanceof StoreState) await exportKeys(state, flags.leased === true);
   else await writeOrFail("the export", `${inspect(state.read(whole), UNCUT)}\n`);
   for (const found of corruption) process.stderr.write(`Writes may be missing: ${found}\n`);
