@@ -240,7 +240,7 @@ it("works with a warning while the files of a dead cluster are unreadable", asyn
   const repairing = person.start(`${unprivileged} backup run ${archive}`);
   await repairing.says(/Saved and checked|Cannot|would not give/);
   await end(repairing, "SIGKILL");
-  expect(repairing.output).toMatch(/because a restore needs an unreadable file.\nSaved and checked/);
+  expect(repairing.output).toMatch(/because a restore needs an unreadable file\.\n\S+ Saved and checked/);
   chmodSync(own, 0o600);
   await end(member);
   await person.run(`${unprivileged} recover --data live --archive ${archive} --yes`);
