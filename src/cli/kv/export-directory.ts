@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { loadMachine } from "../load-machine.ts";
 import { readDirectory } from "../../engine/member/disk/read-directory.ts";
+import { reading } from "../../backup/files/local-files.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import { finishExport } from "./export.ts";
@@ -17,10 +18,11 @@ const UNCUT = { depth: null, maxArrayLength: null, maxStringLength: null };
  * have been acknowledged.
  */
 export async function exportDirectory(flags: { data: string; machine?: string; leased?: true }): Promise<void> {
-  const { state, corruption, missing } =
+  const { state, corruption, missing } = await reading(flags.data, async () =>
     flags.machine === undefined
-      ? await readDirectory(new NodeFileSystem(), flags.data, STORE)
-      : await readDirectory(new NodeFileSystem(), flags.data, await loadMachine(flags.machine));
+      ? readDirectory(new NodeFileSystem(), flags.data, STORE)
+      : readDirectory(new NodeFileSystem(), flags.data, await loadMachine(flags.machine)),
+  );
   if (state instanceof StoreState) await exportKeys(state, flags.leased === true);
   else await writeOrFail("the export", `${inspect(state.read(whole), UNCUT)}\n`);
   for (const found of corruption) process.stderr.write(`Writes may be missing: ${found}\n`);
