@@ -20,6 +20,8 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = 400;
 
 /** The deadline of a client's whole call. Attempts have none, so a slow attempt is never repeated. */
 export const DEFAULT_CALL_TIMEOUT_MS = 10_000;
+/** A caller that has waited this long for a connection gets a warning. */
+export const WARN_AFTER_MS = 3_000;
 /** The deadline of a command or a query of a replica. It outlasts several elections. */
 export const DEFAULT_REPLICA_TIMEOUT_MS = 30_000;
 /** How many calls a client sends before it waits for a response. */

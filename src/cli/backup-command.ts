@@ -8,7 +8,7 @@ import { download } from "../client/admin/download.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/save-and-check.ts";
 import { collectUnderPressure } from "../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../server/process/process-memory.ts";
-import { callKeys, chooseEndpoint } from "./endpoint.ts";
+import { callKeys, callMember } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { requireNoTerminal, writeOrFail } from "./output.ts";
 import { count } from "../base/text/printable.ts";
@@ -135,20 +135,30 @@ function withScratch(command: Command): Command {
 }
 
 async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<void> {
-  if (file === "-") return saveToOutput(await requestBackup(flags));
+  if (file === "-") return saveToOutput(requestBackup(flags));
   // Fail early if the file exists. `saveChecked` would notice only after taking and verifying the whole backup.
   if (existsSync(file)) throw nameTaken(file);
   const { store, name } = await locateBackup(file);
   const { facts } = await saveChecked(
-    { parts: await requestBackup(flags), store, nameFor: () => name, scratch },
+    { parts: requestBackup(flags), store, nameFor: () => name, scratch },
     withProgress,
   ).catch(orAdvise(SAVE_FROM_CONTAINER));
   process.stdout.write(`Saved and checked ${describe(facts)}.\n`);
 }
 
-async function requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<AsyncIterable<Uint8Array>> {
-  const url = new URL("/v1/backup", await chooseEndpoint(endpoint));
-  return download({ url, keys: await callKeys(keyFlags, endpoint), timeoutMs: PART_MS });
+/** Retries only until the first part arrives, because a second download would not continue the first. */
+async function* requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): AsyncIterable<Uint8Array> {
+  const keys = await callKeys(keyFlags, endpoint);
+  const { first, parts } = await callMember(endpoint, async (member) => {
+    const started = download({ url: new URL("/v1/backup", member), keys, timeoutMs: PART_MS });
+    return { first: await started.next(), parts: started };
+  });
+  try {
+    if (!first.done) yield first.value;
+    yield* parts;
+  } finally {
+    await parts.return();
+  }
 }
 
 /**

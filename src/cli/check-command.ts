@@ -9,7 +9,7 @@ import { MemberClient } from "../engine/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { findingsIn } from "../client/admin/describe-health.ts";
 import { toMs } from "../base/time/clock.ts";
-import { chooseEndpoint } from "./endpoint.ts";
+import { callMember } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
@@ -34,7 +34,7 @@ export function checkCommand(): Command {
 }
 
 async function follow({ endpoint }: CheckFlags): Promise<void> {
-  await using client = connect(await chooseEndpoint(endpoint));
+  await using client = connect(await callMember(endpoint, async (url) => url));
   const stop = new AbortController();
   const forget = onStopSignal(() => stop.abort());
   const print = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
@@ -42,8 +42,8 @@ async function follow({ endpoint }: CheckFlags): Promise<void> {
 }
 
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
-  const url = await chooseEndpoint(endpoint);
   const untilMs = performance.now() + toMs(wait);
+  const url = await callMember(endpoint, async (chosen) => chosen, { forMs: toMs(wait) });
   // With `--wait 0`, the write still gets the timeout of one request.
   await checkKey(url, toMs(wait) || ASK_MS);
   const member = new MemberClient(url, { timeoutMs: ASK_MS });

@@ -1,4 +1,4 @@
-import { DEFAULT_DEV_DIRECTORY } from "../base/defaults.ts";
+import { DEFAULT_CALL_TIMEOUT_MS, DEFAULT_DEV_DIRECTORY } from "../base/defaults.ts";
 import { SecurityFiles } from "../security/access/tls-and-access-files.ts";
 import { keyPaths, readKeyDir, warningsAboutKeys } from "../security/cluster-key/key-directory.ts";
 import { KeyRing } from "../security/cluster-key/key-ring.ts";
@@ -7,6 +7,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./shared-options.ts";
 import { localKeyDir, readClusterFile } from "../local/cluster-file.ts";
 import { chooseAmong } from "../client/admin/choose-member.ts";
+import { retry, type RetryOptions } from "../engine/calls/http-retry.ts";
 
 /** The keys the user specified, or else the local cluster's keys if `--endpoint` targets it. Null if there are none. */
 export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
@@ -51,6 +52,30 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
   if (typeof credentials === "string") await loadCredentials(credentials);
   const members = given === undefined ? "node of the local cluster" : "member at the given endpoints";
   throw new SynodError("SYNOD_ERR_UNREACHABLE", `No ${members} answers.`);
+}
+
+/**
+ * Returns a printer for errors that the client retries. It prints each error code only once, but every error about
+ * reaching a different cluster.
+ */
+export function reportOnce(): (error: SynodError) => void {
+  const reported = new Set<string>();
+  return ({ code, message, details }) => {
+    if (details?.["cluster"] !== undefined) return void process.stderr.write(`synod: ${code}: ${message}\n`);
+    if (!reported.has(code)) process.stderr.write(`synod: still trying. ${code}: ${message}\n`);
+    reported.add(code);
+  };
+}
+
+/** Makes HTTP calls wait for the cluster as the client does. Throws at once if there is no endpoint to wait for. */
+export function retryFor(given: string | undefined, own?: RetryOptions): RetryOptions {
+  clientEndpoints(given);
+  return { forMs: DEFAULT_CALL_TIMEOUT_MS, onRetry: reportOnce(), ...own };
+}
+
+/** Makes a call that is safe to repeat, and chooses the member anew for each attempt. */
+export function callMember<T>(given: string | undefined, call: (url: string) => Promise<T>, own?: RetryOptions) {
+  return retry(retryFor(given, own), async () => call(await chooseEndpoint(given)));
 }
 
 /** The given endpoints, or else all running nodes of the local cluster, for a client that fails over between them. */

@@ -1,9 +1,8 @@
 import { Option } from "commander";
 import { RawClient } from "../client/raw-client.ts";
 import { closeScope, rootScope, type Scope } from "../client/scope.ts";
-import { reportOnce } from "./connect.ts";
 import { badRequest } from "../base/input/checks.ts";
-import { clientEndpoints } from "./endpoint.ts";
+import { clientEndpoints, reportOnce } from "./endpoint.ts";
 import { reportFailure } from "./exit-codes.ts";
 import { addVariable } from "./child-command/environment.ts";
 import { exitCodeOf, onStopSignal, type StopSignal } from "./child-command/signals.ts";

@@ -23,9 +23,11 @@ export function usageCommand(): Command {
 
 async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<void> {
   const endpoints = clientEndpoints(endpoint);
+  await using client = connect(endpoint);
+  // Wait for the cluster first, because `loadOf` does not retry.
+  await client.status();
   // Measure the clients' requests before scanning the keys, so that this command's own reads are not counted.
   const loads = await Promise.allSettled(endpoints.map(loadOf));
-  await using client = connect(endpoint);
   process.stdout.write(`${await withProgress("reading the keys", (report) => spaceTable(client, prefix, report))}\n`);
   const measured = loads.flatMap((load) => (load.status === "fulfilled" ? [load.value] : []));
   const members = new Map(measured.map(({ member, clients }) => [member, clients]));

@@ -11,8 +11,7 @@ import type { Client } from "../client/scoped-client.ts";
 import { pause } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
-import { reportOnce } from "./connect.ts";
-import { clientEndpoints } from "./endpoint.ts";
+import { clientEndpoints, reportOnce } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { parseCount } from "./value-parsers.ts";
 

@@ -1,3 +1,4 @@
+import { WARN_AFTER_MS } from "../base/defaults.ts";
 import { ClusterChoice } from "./cluster-choice.ts";
 import { ClientConnection, DEFAULT_HANDSHAKE_TIMEOUT_MS, PROBES_PER_PING } from "./connection.ts";
 import type { Clock } from "../base/time/clock.ts";
@@ -22,8 +23,6 @@ const HEDGE_AFTER_MS = 250;
  * one endpoint can front several members.
  */
 const EXTRA_DENIALS = 3;
-/** A caller that has waited this long for a connection gets a warning. */
-const WARN_AFTER_MS = 3_000;
 
 /** The client that a connector serves. */
 export interface ConnectorOwner {

@@ -111,9 +111,13 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
 
   it("if the endpoint cannot be reached", async () => {
     const [port] = await freePorts(1);
-    for (const endpoint of [`http://127.0.0.1:${port}`, "http://127.0.0.1:1"]) {
-      const { code, output } = await run(["kv", "get", "k", "--endpoint", endpoint]);
-      expect(output).toMatch(/^SYNOD_ERR_UNREACHABLE: .*\nNothing was changed\. It is safe to try again\.\n$/);
+    const runs = [`http://127.0.0.1:${port}`, "http://127.0.0.1:1"].flatMap((endpoint) =>
+      ["kv get k", "member remove n1"].map((line) => run([...line.split(" "), "--endpoint", endpoint])),
+    );
+    for (const { code, output } of await Promise.all(runs)) {
+      expect(output).toMatch(
+        /^synod: still trying\. .*\nSYNOD_ERR_UNREACHABLE: .*\nNothing was changed\. It is safe to try again\.\n$/,
+      );
       expect(code).toBe(1);
     }
   });
@@ -126,14 +130,17 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
 
   it("and names the address that it tried, whatever form the endpoint has", async () => {
     const [port] = await freePorts(1);
-    for (const [endpoint, url] of [
+    const forms = [
       [`127.0.0.1:${port}`, `http://127.0.0.1:${port}`],
       [`http://127.0.0.1:${port}/`, `http://127.0.0.1:${port}`],
       ["127.1.2.3", "http://127.1.2.3:7400"],
       [`[::1]:${port}`, `http://[::1]:${port}`],
-    ] as const) {
-      expect((await run(["kv", "get", "--endpoint", endpoint, "--", "-k"])).output).toContain(url);
-    }
+    ] as const;
+    await Promise.all(
+      forms.map(async ([endpoint, url]) =>
+        expect((await run(["kv", "get", "--endpoint", endpoint, "--", "-k"])).output).toContain(url),
+      ),
+    );
   });
 
   it("if a key cannot be part of a URL", async () => {

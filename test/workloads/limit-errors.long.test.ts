@@ -7,7 +7,8 @@ import { limitError } from "../../src/base/limit-errors.ts";
 import { type ClientOptions, SynodClient } from "../../src/index.ts";
 import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
 import type { ApiOptions } from "../../src/server/http/server.ts";
-import { synod } from "../harness/process/separate-members.ts";
+import { MAIN } from "../harness/paths.ts";
+import { Program } from "../harness/program.ts";
 import { ROOT } from "../../tools/programs.ts";
 import { errorOf, startApi } from "../server/http/fixture.ts";
 
@@ -45,7 +46,13 @@ const PATHS: Record<string, (url: string) => Promise<unknown>> = {
   "a lock that keeps waiting": (url) => warningOf(connect(url), (client) => client.withLock("a", () => {})),
   watch: (url) => warningOf(connect(url), (client) => client.watch("a").begun),
   HTTP: async (url) => (await errorOf(fetch(`${url}/v1/kv/a`))).body.message,
-  CLI: async (url) => (await synod(["kv", "get", "a"], { SYNOD_ENDPOINT: url })).output,
+  async CLI(url) {
+    const program = new Program([process.execPath, MAIN, "kv", "get", "a"], { SYNOD_ENDPOINT: url });
+    await program.says(/SYNOD_ERR_.*\n/);
+    program.child.kill();
+    await program.ended;
+    return program.output;
+  },
 };
 
 /** Opens WebSockets until the member refuses one. */

@@ -1,23 +1,25 @@
 import { isUtf8 } from "node:buffer";
 import { badRequest } from "../../base/input/checks.ts";
 import { send } from "../../engine/calls/http-call.ts";
-import { chooseEndpoint } from "../endpoint.ts";
+import { callMember } from "../endpoint.ts";
 import { requireNoTerminal } from "../output.ts";
 import type { ReadFlags } from "./read.ts";
 
 /** The request timeout. It is longer than the time for which a member waits for a leader. */
 const CALL_MS = 30_000;
 
-/** `synod kv get`. Makes one plain HTTP request, because scripts call it in loops and the client is slow to load. */
+/** `synod kv get`. Uses plain HTTP, because scripts call it in loops and the client is slow to load. */
 export async function get(key: string, flags: ReadFlags): Promise<void> {
   if (flags.json === true) return (await import("./read.ts")).getJson(key, flags);
   // The keys "." and ".." cannot be put in a URL: parsers resolve them as relative paths, even if percent-encoded.
   if (key === "." || key === "..")
     throw badRequest(`The command line cannot get the key "${key}" this way. Add --json.`);
-  const url = new URL(`/v1/kv/${encodeURIComponent(key)}`, await chooseEndpoint(flags.endpoint));
-  if (flags.local === true) url.searchParams.set("consistency", "local");
-  if (flags.revision !== undefined) url.searchParams.set("revision", String(flags.revision));
-  const { body } = await send({ method: "GET", url, timeoutMs: CALL_MS });
+  const { body } = await callMember(flags.endpoint, (member) => {
+    const url = new URL(`/v1/kv/${encodeURIComponent(key)}`, member);
+    if (flags.local === true) url.searchParams.set("consistency", "local");
+    if (flags.revision !== undefined) url.searchParams.set("revision", String(flags.revision));
+    return send({ method: "GET", url, timeoutMs: CALL_MS });
+  });
   if (!isPrintable(body)) requireNoTerminal("The value");
   process.stdout.write(body);
   if (process.stdout.isTTY) process.stdout.write("\n");

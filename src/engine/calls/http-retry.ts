@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { DEFAULT_CALL_TIMEOUT_MS, WARN_AFTER_MS } from "../../base/defaults.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 
@@ -11,10 +12,12 @@ export interface RetryOptions {
   /** Aborting it ends the retries with `SYNOD_ERR_STOPPING`. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * If set, retries start only once an attempt fails with an unknown outcome. Any error before that is final. Called
-   * with the first error whose outcome is unknown.
+   * If set, retries start only once an attempt fails with an unknown outcome. Any error before that is final, except
+   * that an unreachable address gets the default timeout of a call. Called with the first unknown outcome.
    */
   readonly onOutcomeUnknown?: (error: SynodError) => void;
+  /** Called with each error that is retried, once the wait is long enough for a warning. */
+  readonly onRetry?: (error: SynodError) => void;
 }
 
 /**
@@ -25,10 +28,10 @@ export interface RetryOptions {
  * changed" applies only to its own attempt.
  */
 export async function retry<T>(
-  { forMs, signal, onOutcomeUnknown }: RetryOptions,
+  { forMs, signal, onOutcomeUnknown, onRetry }: RetryOptions,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  const untilMs = performance.now() + forMs;
+  const startMs = performance.now();
   let unknown: SynodError | null = null;
   for (let failures = 1; ; failures++) {
     try {
@@ -41,8 +44,11 @@ export async function retry<T>(
         if (unknown === null) onOutcomeUnknown?.(error);
         unknown = error;
       }
-      const unknownOnly = onOutcomeUnknown !== undefined;
-      if (performance.now() >= untilMs || (unknownOnly && unknown === null)) throw unknown ?? error;
+      const certainMs = error.code === "SYNOD_ERR_UNREACHABLE" ? DEFAULT_CALL_TIMEOUT_MS : 0;
+      const limitMs = onOutcomeUnknown !== undefined && unknown === null ? certainMs : forMs;
+      const waitedMs = performance.now() - startMs;
+      if (waitedMs >= limitMs) throw unknown ?? error;
+      if (waitedMs >= WARN_AFTER_MS) onRetry?.(error);
       await pause(backOffMs(BACK_OFF, failures, Math.random()));
     }
   }
