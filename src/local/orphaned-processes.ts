@@ -17,7 +17,7 @@ const POLL_MS = 10;
 export async function killOrphans(directory: DevDirectory): Promise<number[]> {
   const ours: number[] = [];
   for (const { name, pid } of recordedNodes(directory)) {
-    if ((await commandLine(pid)).includes(directory.dataOf(name))) ours.push(pid);
+    if ((await commandLine(pid)).includes(` --data ${directory.dataOf(name)} --listen `)) ours.push(pid);
   }
   for (const pid of ours) killQuietly(pid);
   await Promise.all(ours.map((pid) => untilGone(pid)));
@@ -32,18 +32,18 @@ function recordedNodes(directory: DevDirectory): { name: string; pid: number }[]
   );
 }
 
-/** The arguments of a live process. A process that has ended, or is a zombie, has none. */
-async function commandLine(pid: number): Promise<readonly string[]> {
+/** The arguments of a process, joined by spaces because `ps` prints them so. Empty if the process has ended. */
+async function commandLine(pid: number): Promise<string> {
   if (existsSync("/proc/self/cmdline")) {
     try {
-      return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+      return readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ");
     } catch {
-      return [];
+      return "";
     }
   }
-  return promisify(execFile)("ps", ["-o", "command=", "-p", String(pid)]).then(
-    ({ stdout }) => stdout.trim().split(" "),
-    () => [],
+  return promisify(execFile)("ps", ["-ww", "-o", "command=", "-p", String(pid)]).then(
+    ({ stdout }) => stdout.trim(),
+    () => "",
   );
 }
 
@@ -58,7 +58,7 @@ function killQuietly(pid: number): void {
 /** Waits for a process to end. It polls, because only a parent is notified of that. */
 async function untilGone(pid: number): Promise<void> {
   for (let waitedMs = 0; waitedMs < EXIT_TIMEOUT_MS; waitedMs += POLL_MS) {
-    if ((await commandLine(pid)).join("") === "") return;
+    if ((await commandLine(pid)) === "") return;
     await pause(POLL_MS);
   }
   throw new SynodError(

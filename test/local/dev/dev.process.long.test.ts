@@ -20,14 +20,16 @@ import { STEP_TIMEOUT_MS } from "../../harness/process/cluster.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-async function startDev(directory: string, nodes = 3): Promise<Program> {
-  const program = runDev(directory, nodes);
+async function startDev(directory: string, nodes = 3, flags: readonly string[] = []): Promise<Program> {
+  const program = runDev(directory, nodes, flags);
   await program.says(/Ctrl-C stops everything/);
   return program;
 }
 
-function runDev(directory: string, nodes: number): Program {
-  return cleanedUp(new Program([process.execPath, join(import.meta.dirname, "dev-main.ts"), directory, String(nodes)]));
+function runDev(directory: string, nodes: number, flags: readonly string[] = []): Program {
+  return cleanedUp(
+    new Program([process.execPath, ...flags, join(import.meta.dirname, "dev-main.ts"), directory, String(nodes)]),
+  );
 }
 
 function cleanedUp(program: Program): Program {
@@ -100,14 +102,23 @@ describe("synod dev with fake members", () => {
     expect(second.output).toMatch(/SYNOD_ERR_DIRECTORY_LOCKED: .*running/);
   });
 
-  it("restarts after its manager was killed, and kills the paused node left behind", async () => {
-    const directory = scratch.directory();
+  /** Hides /proc from the manager, which then asks `ps`, as on macOS. */
+  const HIDE_PROC = `data:text/javascript,import fs from "node:fs"; import module from "node:module";
+    const { existsSync } = fs;
+    fs.existsSync = (path) => !String(path).startsWith("/proc/") && existsSync(path);
+    module.syncBuiltinESMExports();`;
+
+  it.each([
+    ["with /proc", []],
+    ["without /proc", ["--import", HIDE_PROC]],
+  ])("restarts after its manager was killed, and kills the paused node left behind, %s", async (_, flags) => {
+    const directory = join(scratch.directory(), "My Projects");
     const first = await startDev(directory);
     const left = clusterFile(directory);
     await pause(left, "n2");
     first.child.kill("SIGKILL");
     await first.ended;
-    const second = await startDev(directory);
+    const second = await startDev(directory, 3, flags);
     for (const { pid } of left.nodes) expect(isAlive(pid ?? -1)).toBe(false);
     expect(second.output).toMatch(new RegExp(`killed process ${left.nodes[1]?.pid}`));
     expect(clusterFile(directory).nodes.map((node) => node.url)).toEqual(left.nodes.map((node) => node.url));
