@@ -232,7 +232,7 @@ function planLeaderLabel({ configuration, pods }: ClusterState): readonly Action
   const leader = configuration?.fromLeader === true ? configuration.leader : null;
   if (leader === null) return [];
   return [...pods.values()]
-    .filter(({ name, leaderLabel, terminating }) => leaderLabel !== (name === leader.name) && !terminating)
+    .filter(({ name, leaderLabel, terminating }) => (name === leader.name ? !leaderLabel && !terminating : leaderLabel))
     .map(({ name }) => ({ type: "labelLeader", pod: name, leads: name === leader.name }));
 }
 

@@ -18,6 +18,7 @@ import {
   configuredAt,
   isForeign,
   isInitialMember,
+  isStarting,
   ordinalsBelow,
   type ClusterState,
   unreadyMs,
@@ -230,8 +231,8 @@ function throttledMembers({ members }: ClusterState): Problem | null {
     reason: "CpuThrottled",
     message:
       `The kernel keeps throttling ${throttled.join(", ")}, because a CPU limit is too low. So writes are slow, and ` +
-      "leaders may change often. Raise or remove the CPU limit in spec.resources. If there is none, a LimitRange of the " +
-      "namespace sets one.",
+      "leaders may change often. Raise or remove the CPU limit in spec.resources (with Helm, in cluster.resources). If " +
+      "there is none, a LimitRange of the namespace sets one.",
   };
 }
 
@@ -287,9 +288,12 @@ function missingPods(clusterState: ClusterState): readonly Problem[] {
   if (missing.length === 0 || unreadyMs(clusterState.observed) < UNSTARTED_MS) return [];
   const set = namesOf(name).statefulSet;
   const [held, report] = [heldClaims(clusterState), clusterState.observed.reports.get(`StatefulSet/${set}`)];
-  const why = held ?? report?.note ?? `The events in "kubectl describe statefulset ${set}" say why.`;
+  const cause = held ?? (report?.failed ? report.note : null);
+  // Every pod that is replaced is missing for a moment, however long the cluster has been unready before.
+  if (cause === null && !isStarting(clusterState.observed)) return [];
+  const why = cause ?? `The events in "kubectl describe statefulset ${set}" say why.`;
   const message = `Kubernetes has not created ${missing.join(", ")}. ${asSentence(why)}`;
-  return [{ reason: "PodFailing", message, onlySlow: held === null && report?.failed !== true }];
+  return [{ reason: "PodFailing", message, onlySlow: cause === null }];
 }
 
 function failingPods(clusterState: ClusterState): readonly Problem[] {

@@ -120,7 +120,9 @@ export class Actor {
       case "announceKey":
         return this.#patchPod(action.pod, { annotations: { [KEY_ANNOTATION]: announcement(action.key, nowMs) } });
       case "labelLeader":
-        return this.#patchPod(action.pod, { labels: { [ROLE_LABEL]: action.leads ? "leader" : null } });
+        if (action.leads) return this.#patchPod(action.pod, { labels: { [ROLE_LABEL]: "leader" } });
+        // The former leader's pod is often terminating, and may be gone by now.
+        return void (await this.#patchPod(action.pod, { labels: { [ROLE_LABEL]: null } }).catch(tolerate("notFound")));
       case "sendPeerAddresses":
         return this.#sendPeerAddresses(action);
       case "forgetArchive":

@@ -77,6 +77,34 @@ describe("the condition Degraded says why pods do not start", () => {
   });
 });
 
+describe("a pod is missing in a cluster that has been unready for a minute", () => {
+  const planWith = (...reports: { note: string; failed: boolean }[]): string => {
+    const lastTransitionTime = new Date(NOW_MS - AGE_MS).toISOString();
+    const ready = {
+      type: "Ready",
+      status: "False",
+      reason: "PodFailing",
+      message: "",
+      observedGeneration: 1,
+      lastTransitionTime,
+    } as const;
+    const changes = { pods: [pod(0), pod(1)], reports: new Map(reports.map((report) => ["StatefulSet/demo", report])) };
+    return JSON.stringify(plan(observe({ status: { conditions: [ready] } }, changes)));
+  };
+
+  it("is reported if Kubernetes refuses it", () => {
+    expect(planWith({ note: "exceeded quota", failed: true })).toContain("has not created demo-2. exceeded quota");
+  });
+
+  it("is not reported while it is only being replaced", () => {
+    expect(planWith({ note: "create Pod demo-2 in StatefulSet demo successful", failed: false })).not.toContain(
+      "has not created",
+    );
+    // Kubernetes deletes an Event after an hour.
+    expect(planWith()).not.toContain("has not created");
+  });
+});
+
 it("protects claims that Argo CD could delete before it does anything else", () => {
   const exposed = [{ name: "data-demo-0", uid: "1" }] as const;
   expect(plan(observe({}, { exposed, objects: new Map() })).actions[0]).toEqual({ type: "protect", ...exposed[0] });

@@ -73,6 +73,15 @@ describe("the leader's label", () => {
     ]);
   });
 
+  it("is removed from a terminating pod, but not set on one", () => {
+    const labels = (...pods: ReturnType<typeof pod>[]) =>
+      planned(observe({}, { pods })).filter((action) => action.startsWith("labelLeader"));
+    expect(labels(pod(0), pod(1, { leaderLabel: true, terminating: true }), pod(2))).toEqual([
+      "labelLeader demo-1 false",
+    ]);
+    expect(labels(pod(0, { leaderLabel: false, terminating: true }), pod(1), pod(2))).toEqual([]);
+  });
+
   it("stays unchanged while no leader is known", () => {
     const pods = [pod(0, { leaderLabel: false }), pod(1, { leaderLabel: true }), pod(2)];
     expect(planned(observe({}, { pods, configuration: null }))).toEqual([]);

@@ -94,6 +94,13 @@ describe("the reconciler", () => {
     expect(fixture.events.at(-1)).toMatchObject({ type: "Warning", reason: "ActionFailed" });
   });
 
+  it("does not fail if a pod is gone before it loses the leader's label", async () => {
+    await fixture.settle();
+    const events = fixture.events.length;
+    await fixture.reconciler(planOf({ type: "labelLeader", pod: "x-9", leads: false })).pass("n/x");
+    expect(fixture.events).toHaveLength(events);
+  });
+
   it("writes no Event for a membership change with an unknown outcome, because the next pass repeats it", async () => {
     await fixture.settle();
     const events = fixture.events.length;
