@@ -6,7 +6,7 @@ import { HAS_DOCKER } from "./has-docker.ts";
 
 const [START, KILL, LOSE, END] = BLOCKS.filter(
   ({ page, code }) => page === "docs/how-to/run-members.md" && code.includes("docker compose"),
-).map(({ code }) => code);
+).map(({ code }) => code.replaceAll(/(?<=--project-name |volume rm )synod/g, "synod-test"));
 
 describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () => {
   // Another name keeps the test away from the volumes of somebody who follows the guide.
@@ -78,6 +78,13 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
     const members = async () =>
       (await inDeploy("docker compose exec c synod status")).split("\n\n")[0]?.split("\n").slice(1);
     await expect.poll(members).toEqual(Array(3).fill(expect.stringMatching(/ (leader|follower) .* 2\/2 /)));
+  });
+
+  it("deletes only that member's volume if the cluster is stopped", async () => {
+    const [a, b, c] = await memberIds();
+    await inDeploy("docker compose down");
+    expect(await inDeploy(LOSE)).toContain("hello");
+    expect(await memberIds()).toEqual([a, b, expect.not.stringMatching(`^${c}$`)]);
   });
 
   it("leaves no volume behind", async () => {

@@ -99,9 +99,10 @@ export const FAULTS = {
   },
   async "lose a node for good"(installation) {
     const node = installation.random.pick(installation.others);
-    const names = { "worker-2": node, "synod-1": memberOn(installation, node) };
+    const steps: Record<string, string>[] = [{ "worker-2": node }, { "synod-1": memberOn(installation, node) }];
     await withoutPower(installation, [node], async () => {
-      await installation.terminal.type(printed(NODES, "A node is lost for good", names));
+      for (const [block, names] of steps.entries())
+        await installation.terminal.type(printed(NODES, "A node is lost for good", names, block));
       await installation.cluster.untilFullStrength(BOUND_MS);
     });
   },

@@ -1,0 +1,42 @@
+// Readers paste single blocks, and a shell goes on after a line that fails. So each block must be safe by itself.
+import { expect, it } from "vitest";
+import { BLOCKS } from "./snippets/blocks.ts";
+import { REPOSITORY_FILES } from "../support/repository-files.ts";
+
+/** Each shell command of the guides. Lines that `&&` or a backslash joins count as one. */
+const COMMANDS = BLOCKS.filter(({ language }) => language === "sh").flatMap(({ page, code }) =>
+  code.split(/(?<!&&|\\)\n/).map((command) => `${page}: ${command.replaceAll("\n", " ")}`),
+);
+
+it.each([
+  [
+    "one member's data",
+    /delete pvc data-|rm -rf \/var\/lib\/synod\/data/,
+    /: kubectl wait --for=condition=Ready pod.*&&/,
+  ],
+  ["the leader's pod", /delete pod -l synod.dev\/role/, /app.kubernetes.io\/instance=/],
+  // With the name of a service, Compose 2.26 still deletes every volume that is not in use.
+  ["the volumes of Compose", /compose.* (--volumes|-v)\b/, /--project-name synod down --volumes$/],
+])("a command that deletes %s cannot delete more", (_, deletes, guard) => {
+  const found = COMMANDS.filter((command) => deletes.test(command));
+  expect(found).not.toEqual([]);
+  expect(found.filter((command) => !guard.test(command))).toEqual([]);
+});
+
+const PAGES = REPOSITORY_FILES.filter(({ path }) => /^docs\/(how-to|runbooks|tutorials)\//.test(path));
+
+it("a page that changes a PaxosCluster with kubectl, or raises its resources, says when to use Helm", () => {
+  const changing = PAGES.filter(({ text }) => /kubectl .*(patch|scale|edit) synod|raise `spec\.resources/.test(text));
+  expect(changing.length).toBeGreaterThan(5);
+  expect(changing.filter(({ text }) => !text.includes("#a-cluster-from-the-chart")).map(({ path }) => path)).toEqual(
+    [],
+  );
+});
+
+it("a section that patches the image, which the chart always sets, shows the Helm command first", () => {
+  const sections = PAGES.flatMap(({ text }) => text.split(/^#+ /m)).filter((text) =>
+    /kubectl patch.*"image"/.test(text),
+  );
+  expect(sections).not.toEqual([]);
+  for (const section of sections) expect(section).toMatch(/helm upgrade.*image\.tag=[^]*kubectl patch.*"image"/);
+});
