@@ -70,7 +70,7 @@ describe("the kubectl commands of all pages", () => {
 
   it("wait for the new pod after they have taken a member's data", () => {
     for (const block of having(/(delete pvc|rm -rf).*delete pod/s))
-      expect(block).toMatch(/delete pod (\S+)\n.*--for=create pod\/\1 .*\n.*--for=condition=Ready pod\/\1 /);
+      expect(block).toMatch(/delete pod (\S+) &&\n.*--for=create pod\/\1 .*\n.*--for=condition=Ready pod\/\1 /);
   });
 
   it("delete a cluster's data in the one way that the controller prints", () => {
