@@ -81,10 +81,9 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
   });
 
   it("deletes only that member's volume if the cluster is stopped", async () => {
-    const [a, b, c] = await memberIds();
-    await inDeploy("docker compose down");
-    expect(await inDeploy(LOSE)).toContain("hello");
-    expect(await memberIds()).toEqual([a, b, expect.not.stringMatching(`^${c}$`)]);
+    await inDeploy(`docker compose down\n${LOSE?.split("docker compose up")[0]}`);
+    const volumes = await type("docker volume ls --quiet --filter name=synod-test");
+    expect(volumes.match(/data-\w/g)).toEqual(["data-a", "data-b"]);
   });
 
   it("leaves no volume behind", async () => {
