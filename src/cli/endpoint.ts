@@ -73,7 +73,7 @@ export function retryFor(given: string | undefined, own?: RetryOptions): RetryOp
   return { forMs: DEFAULT_CALL_TIMEOUT_MS, onRetry: reportOnce(), ...own };
 }
 
-/** Makes a call that is safe to repeat, and chooses the member anew for each attempt. */
+/** Retries `call`, which must be safe to repeat. Each attempt may go to another member. */
 export function callMember<T>(given: string | undefined, call: (url: string) => Promise<T>, own?: RetryOptions) {
   return retry(retryFor(given, own), async () => call(await chooseEndpoint(given)));
 }
