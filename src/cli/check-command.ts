@@ -44,8 +44,8 @@ async function follow({ endpoint }: CheckFlags): Promise<void> {
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
   const untilMs = performance.now() + toMs(wait);
   const url = await callMember(endpoint, async (chosen) => chosen, { forMs: toMs(wait) });
-  // With `--wait 0`, the write still gets the timeout of one request.
-  await checkKey(url, toMs(wait) || ASK_MS);
+  // With `--wait 0`, or with little of the wait left, the write still gets the timeout of one request.
+  await checkKey(url, Math.max(Math.ceil(untilMs - performance.now()), Math.min(toMs(wait) || ASK_MS, ASK_MS)));
   const member = new MemberClient(url, { timeoutMs: ASK_MS });
   await withProgress("waiting for all members to be healthy", () => checkMembers(member, untilMs));
 }

@@ -1,5 +1,4 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { Timers } from "../base/time/clock.ts";
 import { COMMANDS } from "../store/command-table.ts";
 import { type Command, decodeCommand, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
 import { hasPut } from "../store/commands-that-grow.ts";
@@ -37,8 +36,6 @@ type Outcome = Answer | SynodError | Aborted;
 /** One client call, including all of its attempts. */
 export class Operation {
   readonly work: Work;
-  /** For the operation's deadline and its pauses between attempts. */
-  readonly timers: Timers;
   readonly #settle: (outcome: Outcome) => void;
   #command: Uint8Array | null = null;
   #session: Session | null = null;
@@ -52,13 +49,14 @@ export class Operation {
   failures = 0;
   /** Whether this operation overtakes the ordinary ones in the client's queues. */
   goesAhead = false;
+  /** Whether nobody waits for this operation, so that its timers must not keep the process alive. */
+  inBackground = false;
   /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};
 
-  constructor(work: Work, timers: Timers, settle: (outcome: Outcome) => void) {
+  constructor(work: Work, settle: (outcome: Outcome) => void) {
     this.work = work;
-    this.timers = timers;
     this.#settle = settle;
     if (work.op === "write" && work.idempotencyKey !== undefined)
       this.#encode({ kind: "key", key: work.idempotencyKey });

@@ -243,7 +243,6 @@ export class Calls {
   /** Resolves with the response. Rejects with a `SynodError`, or with the signal's reason. */
   run(work: Work, options: StepOptions): Promise<Answer> {
     const { timeoutMs = this.#timeoutMs, signal, goesAhead = false, inBackground = false } = options;
-    const clock = inBackground ? this.#backgroundClock : this.clock;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_CLOSED"));
@@ -255,7 +254,7 @@ export class Calls {
             `This client already has ${room.limit} calls in progress. Await some first.`,
           ),
         );
-      const operation = new Operation(work, clock, (outcome) => {
+      const operation = new Operation(work, (outcome) => {
         room.used -= 1;
         place.leave();
         if (operation.failures > 0) this.#pausing.delete(operation);
@@ -266,6 +265,7 @@ export class Calls {
         else resolve(outcome);
       });
       operation.goesAhead = goesAhead;
+      operation.inBackground = inBackground;
       room.used += 1;
       const place = this.#operations.add(operation);
       const startMs = signal === undefined ? 0 : this.clock.nowMs();
@@ -279,14 +279,18 @@ export class Calls {
         });
       const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
       const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
-      operation.cancelDeadline = clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
+      operation.cancelDeadline = this.#clockOf(operation).schedule(limitMs, () => this.#timedOut(operation, limitMs));
       this.#enqueue(operation);
       this.#pump();
     });
   }
 
+  #clockOf({ inBackground }: Operation): Clock {
+    return inBackground ? this.#backgroundClock : this.clock;
+  }
+
   #enqueue(operation: Operation): void {
-    if (isReserved(operation.work)) operation.waitIn(this.#urgent);
+    if (isReserved(operation.work) && !operation.inBackground) operation.waitIn(this.#urgent);
     else operation.waitIn(operation.isRepeatable ? this.#waiting : this.#unnumbered);
   }
 
@@ -473,7 +477,7 @@ export class Calls {
     }
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
-    operation.cancelRetry = operation.timers.schedule(delayMs, () => {
+    operation.cancelRetry = this.#clockOf(operation).schedule(delayMs, () => {
       this.#pausing.delete(operation);
       this.#enqueue(operation);
       this.#pump();

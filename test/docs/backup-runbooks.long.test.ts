@@ -88,7 +88,8 @@ describe.runIf(HAS_SERVICE_USER)("the advice ends the fault (needs root)", { tim
       }
       const failed = start();
       expect(await failed.ended).not.toBe(0);
-      await person.run(/chown [^)]*/.exec(failed.output)?.[0] ?? failed.output);
+      for (const command of (/mkdir [^)]*/.exec(failed.output)?.[0] ?? failed.output).split(" && "))
+        await person.run(command);
       start();
       await expectKey("first");
     },
@@ -104,7 +105,10 @@ describe.runIf(HAS_SERVICE_USER)("the advice ends the fault (needs root)", { tim
     await stop();
     await person.run("rm -r a key/access.json");
     const { code = "" } = BLOCKS.find((block) => block.code.includes("restore demo.backup --name a")) ?? {};
-    for (const line of code.replaceAll("\\\n", "").trim().split("\n"))
+    for (const line of code
+      .replaceAll("\\\n", "")
+      .trim()
+      .split(/(?: &&)?\n\s*/))
       await person.run(person.adapt(line, "a").replace(/--peers \S+/, peers));
     await start().says(/leaderReady/);
     expect(await person.serve("cat key/access.json").ended).toBe(0);

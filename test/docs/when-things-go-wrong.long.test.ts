@@ -15,7 +15,12 @@ const KEYS = 40;
 it("the local commands of the page lead through all three disasters", { timeout: 240_000 }, async () => {
   const commands = blocks
     .filter(({ language, code }) => language === "sh" && !/--kubernetes|kubectl|helm /.test(code))
-    .flatMap(({ code }) => code.replaceAll("\\\n", "").trim().split(/\n\s*/));
+    .flatMap(({ code }) =>
+      code
+        .replaceAll("\\\n", "")
+        .trim()
+        .split(/(?: &&)?\n\s*/),
+    );
   const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const peers = `--peers ${NAMES.map((name, index) => `${name}=${endpoints[index]}`).join()}`;
   /** All members share this machine, so only their addresses and directories differ from the page. */

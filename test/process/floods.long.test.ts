@@ -28,7 +28,8 @@ const FLOODS: readonly (readonly [what: string, connections: number, bytes: stri
 /** Resolves once the member has closed the connection, or the kernel has taken all bytes. */
 function sendOnly(port: number, tls: boolean, bytes: Buffer): Promise<Socket> {
   const address = { host: "127.0.0.1", port };
-  const socket = tls ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address);
+  const ALPNProtocols = bytes.subarray(0, PREFACE.length).equals(PREFACE) ? ["h2", "http/1.1"] : ["http/1.1"];
+  const socket = tls ? connectTls({ ...address, ALPNProtocols, rejectUnauthorized: false }) : connect(address);
   onTestFinished(() => void socket.destroy());
   return new Promise((resolve) => {
     socket.on("error", () => {}).once("close", () => resolve(socket));

@@ -29,7 +29,7 @@ it("a cache of 120,000 keys with TTLs costs no lock, even when all of them expir
     client.put(`cache/${index}`, "v".repeat(100), { ttlMs: 1_000 * (125 - Math.floor(index / 1_000)) }),
   );
   expect(counts().leases).toBe(120_001);
-  await eachSecond(20, 1, lock);
+  await eachSecond(40, 1, lock);
   end.resolve();
   await eachSecond(1, 1, () => held);
   expect([counts(), reachedLimits]).toMatchObject([{ keys: 0, leases: 0 }, []]);

@@ -14,7 +14,7 @@ const SCRUB = { everyMs: 86_400_000, slowest: 4, fastest: 4_000, filesPerStep: 1
 
 /** The risk of moving an unreadable file out of an archive, for each kind of file. */
 const WITHOUT = {
-  backup: "a restore may take the access rules of an older backup, which can bring back revoked permissions",
+  backup: "a restore needs an older backup and may take its access rules, which can bring back revoked permissions",
   segment: "a restore lacks its writes and all later ones, unless a later full backup has them",
 };
 
@@ -22,7 +22,7 @@ const WITHOUT = {
 export function orCorruption<T>(store: BackupStore, file: ArchiveFile, read: Promise<T>): Promise<T | string> {
   return read.catch((error: SynodError) => {
     if (isUnreadable(error)) {
-      const advice = `Without it, ${WITHOUT[file.kind]}. If only this file stays unreadable, move it out of the archive.`;
+      const advice = `Without it, ${WITHOUT[file.kind]}. If it cannot be made readable, move it out of the archive.`;
       throw new SynodError(error.code, `${asSentence(error.message)} ${advice}`, error.details);
     }
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_BAD_BACKUP") throw error;

@@ -245,7 +245,7 @@ export class Archiver {
       await this.#inspect(writer);
   }
 
-  /** Throws if a file that a restore of the end needs is unreadable. With `mayRepair`, it tries a full backup first. */
+  /** Throws if a file that a restore of the end needs is unreadable. With `mayRepair`, a repeat starts a full backup. */
   async #inspect(writer: TimelineWriter, mayRepair = false): Promise<Inspection> {
     const { store, say, clock, retentionMs } = this.#options;
     const { stored, backup } = writer;
@@ -256,8 +256,10 @@ export class Archiver {
     const newest = own?.files.findLast(isBackup);
     const needed = own?.files.slice(own.files.findLastIndex(isBackup)) ?? [];
     const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, needed));
+    const isFirstFailure = this.#unreadableFrom === undefined;
     this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name);
     if (unreadable !== undefined) {
+      if (isFirstFailure) throw unreadable;
       writer.disown();
       // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
       const isDue = mayRepair && writer === this.#writer && newest?.name === this.#unreadableFrom;

@@ -227,7 +227,7 @@ const NOT_WRITABLE: ReadonlySet<string> = new Set(["EACCES", "EPERM"]);
 function notWritable(directory: string, reason: string): string {
   const user = process.geteuid?.();
   const who = user === undefined ? "This user" : `The user with id ${user}`;
-  const chown = `chown -R ${user ?? "USER"} ${shellWord(directory)}`;
-  const cure = `Run synod as another user, or let this one own all files in it (${chown}) and enter its parents.`;
+  const chown = `mkdir -p ${shellWord(directory)} && chown -R ${user ?? "USER"} ${shellWord(directory)}`;
+  const cure = `Run synod as another user, or let this one own all files in it (as root: ${chown}) and enter its parents.`;
   return `${who} cannot write to the data directory ${directory}. ${cure} The reason: ${reason}`;
 }

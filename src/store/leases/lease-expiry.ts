@@ -6,10 +6,7 @@ import type { Steps } from "../steps.ts";
  * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
  */
 const EXPIRED_LEASES_PER_MS = 10;
-/**
- * Renewals wait behind a whole command, so it must be short even on a tenth of a core. Log time advances about four
- * times a second, so about 4,000 leases end in a second.
- */
+/** Renewals wait behind a whole command, so it must be short. With four commands a second, 4,000 leases end. */
 const EXPIRED_LEASES_PER_COMMAND = 1_000;
 
 /**

@@ -64,6 +64,15 @@ it("stores only one backup while nothing is readable, goes on with the log, and 
   expect(await site.backups()).toHaveLength(2);
 });
 
+it("takes no new backup because a single read has failed", async () => {
+  const { site, failReads, work } = await archived();
+  let failures = 0;
+  failReads((_name, isHeader) => isHeader && failures++ === 0);
+  site.clock.advance(HOUR_MS);
+  expect(await work()).toBe(0);
+  expect([failures > 0, (await site.backups()).length]).toEqual([true, 1]);
+});
+
 it("tries again if the new backup could not be stored", async () => {
   const { site, names, failReads, work } = await archived();
   failReads((name) => names.includes(name));

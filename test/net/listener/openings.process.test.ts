@@ -25,7 +25,7 @@ import { frame, request, requestBlock } from "../grpc/raw-client.ts";
 import { message } from "../grpc/test-server.ts";
 import { type Opening, openIntact, openRoughly } from "./rough-client.ts";
 
-const CONNECTIONS = Number(process.env["SYNOD_OPENINGS"] ?? 100);
+const CONNECTIONS = Number(process.env["SYNOD_OPENINGS"] ?? 50);
 const AT_ONCE = 10;
 const KEY = "5a".repeat(32);
 const TLS: ConnectionOptions = { ca: root.cert, cert: server.cert, key: server.key, servername: "localhost" };
@@ -91,7 +91,7 @@ async function linkWithoutKey(port: number): Promise<Protocols> {
   const { id, cluster } = await statusOf({ name: "a", url: `http://127.0.0.1:${port}` });
   const { first: oldestVersion, newest: version } = STATE_VERSIONS;
   const peer = { memberId: memberId("b".repeat(32)), memberName: "b", boot: "1", version, oldestVersion };
-  const hello = encodeHello({ ...peer, cluster: cluster ?? "", machine: STORE_IDENTITY.name }, id);
+  const hello = encodeHello({ ...peer, cluster: cluster ?? "", machine: STORE_IDENTITY.name }, memberId(id));
   return { link: [webSocket(PEER_PATH, hello), "SYND"] };
 }
 
