@@ -257,12 +257,12 @@ export class Archiver {
     const needed = own?.files.slice(own.files.findLastIndex(isBackup)) ?? [];
     const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, needed));
     const isFirstFailure = this.#unreadableFrom === undefined;
-    this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name);
+    this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name ?? "");
     if (unreadable !== undefined) {
       if (isFirstFailure) throw unreadable;
       writer.disown();
       // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
-      const isDue = mayRepair && writer === this.#writer && newest?.name === this.#unreadableFrom;
+      const isDue = mayRepair && writer === this.#writer && (newest?.name ?? "") === this.#unreadableFrom;
       if (!isDue || !(await this.#backups.takeIfDue(writer, own, false, "a restore needs an unreadable file")))
         throw unreadable;
       return this.#inspect(writer);

@@ -229,5 +229,5 @@ function notWritable(directory: string, reason: string): string {
   const who = user === undefined ? "This user" : `The user with id ${user}`;
   const chown = `mkdir -p ${shellWord(directory)} && chown -R ${user ?? "USER"} ${shellWord(directory)}`;
   const cure = `Run synod as another user, or let this one own all files in it (as root: ${chown}) and enter its parents.`;
-  return `${who} cannot write to the data directory ${directory}. ${cure} The reason: ${reason}`;
+  return `${who} cannot write to the data directory ${directory}. ${cure} If it should hold data already, check first that its volume is mounted. The reason: ${reason}`;
 }

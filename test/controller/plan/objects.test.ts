@@ -264,7 +264,7 @@ describe("Kubernetes objects", () => {
     expect(retries({ ...missing(60, 60), pods: [pod(0), pod(1), pod(2)] })).toEqual([]);
   });
 
-  it("include pods: a pod that is not created within 30 s is reported", () => {
+  it("include pods: a pod that Kubernetes refuses to create is reported after 30 s", () => {
     const ready = (secondsAgo: number) => [
       {
         type: "Ready" as const,
@@ -279,6 +279,7 @@ describe("Kubernetes objects", () => {
       pods: [pod(0), pod(1)],
       members: [member(0), member(1)],
       configuration: configuration([voter(0), voter(1), voter(2, { live: false })]),
+      reports: new Map([["StatefulSet/demo", { note: "exceeded quota", failed: true }]]),
     };
     expect(condition(observe({ status: { conditions: ready(10) } }, without2), "Degraded")).toBe("False AsExpected");
     expect(condition(observe({ status: { conditions: ready(40) } }, without2), "Degraded")).toBe("True PodFailing");

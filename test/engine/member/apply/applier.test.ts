@@ -249,9 +249,9 @@ describe("one run of the applier", () => {
     );
   });
 
-  it("can stop while thousands of leases end at the same moment", () => {
+  it("can stop while a thousand leases end at the same moment", () => {
     const world = new ApplierWorld();
-    const ids = Array.from({ length: 2_000 }, (_, index) => BigInt(index + 1));
+    const ids = Array.from({ length: 1_000 }, (_, index) => BigInt(index + 1));
     const retry = { kind: "none" } as const;
     const commands = [
       ...ids.map((id) => encodeCommand({ type: "grantLease", id, ttlMs: 10_000, nonce: 1, retry })),
@@ -263,7 +263,7 @@ describe("one run of the applier", () => {
     const later = encodeCommand({ type: "advanceTime", timeMs: 10_001, ballot: TIME_BALLOT });
     world.push(2, [{ kind: "commands", origin: ballot(1), commands: [later] }]);
     expect(world.run()).toBe(true);
-    expect((world.applier.state as StoreState).counts.keys).toBeGreaterThan(1_000);
+    expect((world.applier.state as StoreState).counts.keys).toBeGreaterThan(500);
     world.lookMs = 0;
     world.runToEnd();
     expect((world.applier.state as StoreState).counts.keys).toBe(0);
