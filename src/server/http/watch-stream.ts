@@ -53,7 +53,7 @@ export class WatchStream implements WatchReader {
   }
 
   take(batch: ChangeBatch): boolean {
-    if (this.#response.writableLength > MAX_UNSENT_BYTES) return false;
+    if (this.#response.writableEnded || this.#response.writableLength > MAX_UNSENT_BYTES) return false;
     this.#next = batch.next;
     if (batch.changes.length === 0) return true;
     this.#isActive = true;
@@ -63,13 +63,13 @@ export class WatchStream implements WatchReader {
   }
 
   ended(error: SynodError): void {
-    this.#response.end(errorText(error.toBody(), this.#options.format));
+    if (!this.#response.writableEnded) this.#response.end(errorText(error.toBody(), this.#options.format));
   }
 
   /** After an idle interval, reports the store's revision. This also shows that the connection works. */
   heartbeat(): void {
     const isQuiet = !this.#isActive && this.#response.writableLength === 0;
-    if (isQuiet) this.#response.write(progressText(this.#next, this.#options));
+    if (isQuiet && !this.#response.writableEnded) this.#response.write(progressText(this.#next, this.#options));
     this.#isActive = false;
   }
 }

@@ -61,6 +61,7 @@ function ownProtocols(): Protocols {
   return {
     put: [http("PUT /v1/kv/key", VALUE), "200 OK"],
     watch: [http("GET /v1/watch?key=key"), "200 OK"],
+    "pipelined watches": [Buffer.concat([http("GET /v1/watch?key=a"), http("GET /v1/watch?key=b")]), "200 OK"],
     events: [http("GET /v1/events"), "200 OK"],
     client: [webSocket(CLIENT_PATH, status.finish()), "leader"],
   };
@@ -118,14 +119,17 @@ async function startMember(flags: (directory: string, own: string, etcd: string)
   return { member, own, etcd };
 }
 
-/** Each opening is served amid the rough connections, and the member then stops in good order. */
+/** Each opening is served amid the rough connections, and the member then stops in good order, with one of each open. */
 async function expectToSurvive(member: Program, openings: readonly Opening[]): Promise<void> {
   const random = new SeededRandom(SEED);
   const attack = async (): Promise<string> => {
     for (const opening of openings)
       for (let count = 0; count < CONNECTIONS; count += AT_ONCE) {
         const rough = Array.from({ length: AT_ONCE }, () => openRoughly(random.fork(), opening));
-        const [received] = await Promise.all([openIntact(random.fork(), opening), ...rough]);
+        const [received] = await Promise.all([
+          openIntact(random.fork(), opening, count + AT_ONCE >= CONNECTIONS),
+          ...rough,
+        ]);
         if (!received.includes(opening.response)) return `${opening.name} got only ${JSON.stringify(received)}`;
       }
     return "done";

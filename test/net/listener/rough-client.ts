@@ -86,8 +86,11 @@ function alter(random: SeededRandom, bytes: Buffer): Buffer {
   return Buffer.concat(parts.toSpliced(index, 1, ...random.pick([[flipped], [garbage(random)], [], [part, part]])));
 }
 
-/** Sends the opening in random records and packets, and resolves with what arrived up to the expected response. */
-export async function openIntact(random: SeededRandom, opening: Opening): Promise<string> {
+/**
+ * Sends the opening in random records and packets, and resolves with what arrived up to the expected response. With
+ * `staysOpen`, it leaves the connection for the member to close.
+ */
+export async function openIntact(random: SeededRandom, opening: Opening, staysOpen: boolean): Promise<string> {
   const wire = new Wire(opening);
   let received = "";
   const responded = new Promise<void>((resolve) =>
@@ -101,7 +104,7 @@ export async function openIntact(random: SeededRandom, opening: Opening): Promis
   for (const record of cut(random, opening.bytes, 6)) await wire.write(record);
   await wire.send(cut(random, wire.take(), 2));
   await Promise.race([responded, wire.closed]);
-  wire.socket.destroy();
+  if (!staysOpen) wire.socket.destroy();
   return received;
 }
 

@@ -47,6 +47,20 @@ it("closes a connection that sends more than 64 unanswered requests", async () =
   expect(responses).toHaveLength(64);
 });
 
+it("closes the pipelined responses of a connection that has ended", async () => {
+  const { port, responses } = await start();
+  const socket = await rawSocket(port);
+  socket.write(`${HEAD}\r\n`.repeat(3));
+  await eventually(() => responses.length === 3, "the requests");
+  let closes = 0;
+  for (const response of responses) response.on("close", () => closes++);
+  socket.resetAndDestroy();
+  await eventually(() => closes === 3, "each response has closed");
+  expect(responses.map(({ destroyed }) => destroyed)).toEqual([true, true, true]);
+  await new Promise(setImmediate);
+  expect(closes).toBe(3);
+});
+
 it("parses no buffered bytes of a connection that it has closed", async () => {
   const server = createCountedServer(new MemoryAccounting(1024 * KIB * KIB), {}, () => {});
   // Node answers these requests itself. It pauses a socket whose responses pile up, and asserts that no data follows.
