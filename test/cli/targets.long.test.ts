@@ -238,7 +238,8 @@ it("works with a warning while the files of a dead cluster are unreadable", asyn
   chmodSync(own, 0);
   await person.run(`${unprivileged} backup check ${archive}`, 1);
   const repairing = person.start(`${unprivileged} backup run ${archive}`);
-  await repairing.says(/Saved and checked|Cannot|would not give/);
+  // One failed read may be transient, so only the second attempt takes a backup.
+  await repairing.says(/Saved and checked|attempt 2|would not give/);
   await end(repairing, "SIGKILL");
   expect(repairing.output).toMatch(/because a restore needs an unreadable file\.\n\S+ Saved and checked/);
   chmodSync(own, 0o600);
