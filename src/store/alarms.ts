@@ -5,6 +5,7 @@ import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 import { atLimit } from "../base/limit-reached.ts";
 import { refused, type Result } from "./results.ts";
 
+/** Only append: a kind's index is its number in commands and snapshots. */
 export const ALARM_KINDS = ["NOSPACE", "CORRUPT"] as const;
 
 /** One of etcd's alarms. It stops writes on the etcd ports of all members, until somebody disarms it. */

@@ -33,6 +33,7 @@ const DATA_ONLY = 64;
 const LEASED_ONLY = 128;
 
 const DESCENDING = 128;
+/** Only append: a field's index is its number in an encoded query. */
 const ORDER_BY: readonly RangeOrder["by"][] = ["key", "version", "createRevision", "modRevision", "value"];
 
 /** The encoded size of a record with no lease and an empty value. */

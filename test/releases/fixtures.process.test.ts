@@ -1,15 +1,13 @@
 // Never edit the fixtures of a released version to make this pass: users have such data.
-import { globSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ALL_BYTES, connect, type Contents, PARTS, readContents, RULES, writeOnce } from "../fixtures/contents.ts";
-import { contentsFile, dataFile, FIXTURES } from "../../tools/release/fixtures.ts";
+import { contentsFile, dataFile, versionsWithFixtures } from "../../tools/release/fixtures.ts";
 import { keyDir, NAMES, startMembers, type Urls } from "../fixtures/members.ts";
 import { PLAIN_DATA, startDiary } from "../fixtures/replica.ts";
 import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 import { run } from "../../tools/programs.ts";
-
-const VERSIONS = [...new Set(globSync("*/*", { cwd: FIXTURES }).map(dirname))];
 
 /** Data must not expire while it lies on a disk. */
 const TEN_YEARS_LATER = {
@@ -38,7 +36,7 @@ async function expectToGoOn({ url }: Urls, { keys, revision }: Contents): Promis
   }
 }
 
-describe.each(VERSIONS)("the data of version %s", (version) => {
+describe.each(versionsWithFixtures())("the data of version %s", (version) => {
   const saved: { store: Contents; replica: number[][] } = JSON.parse(readFileSync(contentsFile(version), "utf8"));
   const { store } = saved;
 

@@ -51,7 +51,10 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
       steps: ["node tools/release/set-version.ts"],
       takes: "VERSION",
     },
-    fixtures: { does: "saves the data that later releases must read", steps: ["node test/fixtures/main.ts"] },
+    fixtures: {
+      does: "saves the data and messages that later releases must read",
+      steps: ["node test/fixtures/main.ts"],
+    },
     "pack-client": { does: "packs synod-client", steps: ["node tools/client-package/main.ts"], takes: "[DIRECTORY]" },
     "pack-replica": {
       does: "packs synod-replica",

@@ -160,6 +160,8 @@ export class MemberStatus {
 /**
  * The message for each reason why a member is not ready. Reasons that are not in `CONDITIONS` concern the whole
  * cluster, or a process whose member has not started.
+ *
+ * Only append: a reason's position is its number on the wire (see `PROBLEMS`).
  */
 const REASONS = {
   stopping: "it is shutting down",

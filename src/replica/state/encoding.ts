@@ -17,6 +17,7 @@ import {
 
 /** The type byte of an encoded value. 0 to 4 are the `CONTAINERS`, and those from 12 on are the `CONSTANTS`. */
 const TAG = { u32: 5, number: 6, text: 7, illFormedText: 8, bigint: 9, bytes: 10, date: 11, constants: 12 };
+/** Only append: a constant's index is part of its type byte. */
 const CONSTANTS: readonly unknown[] = [undefined, null, false, true, NaN];
 const float = new DataView(new ArrayBuffer(8));
 

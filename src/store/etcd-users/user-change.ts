@@ -3,7 +3,10 @@ import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
 import { decodeName } from "./etcd-principal.ts";
 
-/** The kinds of access that a role can grant, in the order of etcd's `Permission.Type` enum. */
+/**
+ * The kinds of access that a role can grant. Keep the order: an index is the number in etcd's `Permission.Type` enum,
+ * and in our commands and snapshots.
+ */
 export const ACCESS_TYPES = ["read", "write", "readWrite"] as const;
 
 /** Access to a range of keys. `start` and `end` have the same meaning as in a `KeyRange`. */

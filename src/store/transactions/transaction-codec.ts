@@ -14,7 +14,9 @@ import type { Compare, Operation, Relation, Transaction } from "./transaction.ts
  *     transaction  4 u8, transaction
  */
 
+/** Neither reorder nor extend this list: a compare's first byte is 4 times its target's index, plus its relation's. */
 const RELATIONS: readonly Relation[] = ["equal", "notEqual", "greater", "less"];
+/** Only append: a target's index is part of a compare's first byte. */
 const TARGETS: readonly Compare["target"][] = [
   "version",
   "createRevision",

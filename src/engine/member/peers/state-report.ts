@@ -9,6 +9,8 @@ import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./log-report.t
  * - `maybeDiverged`: a peer differs, and the other voters have yet to answer.
  * - `diverged`: too few voters are left that could side with it, or they take too long.
  * - `wrong`: it contradicts a state that a majority has confirmed. Peers ignore its hashes.
+ *
+ * Only append: a verdict's index is its number on the wire.
  */
 export const STANDINGS = ["sound", "maybeDiverged", "diverged", "wrong"] as const;
 export type Standing = (typeof STANDINGS)[number];
