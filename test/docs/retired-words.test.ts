@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { REPOSITORY_FILES } from "../support/repository-files.ts";
+import { grep, REPOSITORY_FILES } from "../support/repository-files.ts";
 
 /**
  * Words that a standard term has replaced (decision 74). `except` matches the files that use the word in another sense.
@@ -32,4 +32,8 @@ it.each(RETIRED)("no file or file name says $word instead of $say", ({ word, exc
   const pattern = new RegExp(`\\b(${word})\\b`, "i");
   const offenders = FILES.filter(({ path, words }) => !except?.test(path) && pattern.test(words));
   expect(offenders.map(({ path }) => path)).toEqual([]);
+});
+
+it("no file cites a case or an issue by its number, which a reader cannot look up", () => {
+  expect(grep(/(?<=^|[\s("])(F\d{2,3}|[Ii]ssues? #?\d+)\b/gm)).toEqual([]);
 });

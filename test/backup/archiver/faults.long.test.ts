@@ -79,7 +79,7 @@ const SHORTAGES: Record<string, (disk: SmallDisk) => unknown> = {
 };
 
 it.skipIf(!mountable("tmpfs")).for(Object.entries(SHORTAGES))(
-  "prunes an archive that %s for four retentions, and goes on (F149)",
+  "prunes an archive that %s for four retentions, and goes on",
   ([, exhaust]) =>
     withArchiving({}, async (site) => {
       const disk = await SmallDisk.tmpfs(site.archive, 2 * MIB);
@@ -128,7 +128,7 @@ it.skipIf(!mountable("tmpfs"))(
     }),
 );
 
-it.for([0, -1])("reports that segment %i was cut, and takes a full backup (F151)", (index) =>
+it.for([0, -1])("reports that segment %i was cut, and takes a full backup", (index) =>
   withArchiving({}, async (site) => {
     const archiver = site.start();
     for (let trip = 0; trip < 3; trip++) await site.roundTrip();

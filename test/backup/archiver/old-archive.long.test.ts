@@ -1,5 +1,5 @@
-// F148. A real archiver writes the end of the archive, and the 30 days before that repeat its entries. Those days have
-// true sizes and digests, but no restore could replay them.
+// A real archiver writes the end of the archive, and the 30 days before that repeat its entries. Those days have true
+// sizes and digests, but no restore could replay them.
 import { randomInt } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
