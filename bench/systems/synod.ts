@@ -28,8 +28,6 @@ export interface SynodOptions {
   readonly etcdPort?: boolean;
   /** The memory limit of each member. The default is 512 MiB. */
   readonly memoryMib?: number;
-  /** Extra flags for Node, for experiments. */
-  readonly nodeFlags?: readonly string[];
   readonly slow?: Slowness;
 }
 
@@ -48,21 +46,20 @@ export class SynodSystem implements System {
       profileDirectory,
       secure = false,
       encrypted = false,
-      nodeFlags = [],
       memoryMib = 512,
       slow = FULL_SPEED,
     } = options;
     this.#load = load;
     this.#profiled = profileDirectory !== null;
     // A profiled member cannot restart with the flags that it needs.
-    const flags = [...heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" ")), ...NODE_FLAGS];
+    const flags = [...heapFlags(memoryMib * 1024 * 1024, ""), ...NODE_FLAGS];
     const profile = profileDirectory === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileDirectory, ...flags];
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted && !secure,
       secure,
       directory,
-      entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, OWN_PROGRAM, "node"],
+      entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...profile, OWN_PROGRAM, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
       proxy: slow.network?.proxy,
       etcd: options.etcdPort === true,

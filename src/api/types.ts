@@ -1,7 +1,7 @@
 import type { Command, RetryToken } from "../store/commands.ts";
 
 export type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
-export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
+export type { KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
 export type {
   OwnPermissions,
   ClientLoad,
@@ -9,17 +9,14 @@ export type {
   Consistency,
   BootstrapStatus,
   Health,
-  LinkState,
   MemberEntry,
   MemberIdentity,
-  ConfiguredMember,
   Members,
   NamedBallot,
   OpenWatches,
   PeerAddress,
   PeerStatus,
   ResetOptions,
-  Role,
   Status,
   UnreachablePeer,
 } from "../engine/cluster/types.ts";

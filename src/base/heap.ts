@@ -11,11 +11,6 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** The rank of the first item; Infinity if the heap is empty. */
-  get lowestRank(): number {
-    return this.#rankAt(0);
-  }
-
   add(item: T): void {
     const items = this.#items;
     let at = items.length;

@@ -15,7 +15,7 @@ export class Acceptor {
   readonly #context: Context;
   /** The highest promise. It never decreases, not even across restarts. */
   #promised: Ballot;
-  /** The highest round in which this member ever campaigned. */
+  /** The highest round in which this member ever campaigned, in any boot (rule 5a, one boot, one ballot). */
   #ownRound: number;
   /**
    * The slots accepted at exactly `#promised`: all from `#from` to `#through`, without a gap. The range is empty when
@@ -44,11 +44,6 @@ export class Acceptor {
 
   get promised(): Ballot {
     return this.#promised;
-  }
-
-  /** The highest round in which this member ever campaigned, in any boot (rule 5a, one boot, one ballot). */
-  get ownRound(): number {
-    return this.#ownRound;
   }
 
   /**

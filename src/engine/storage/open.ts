@@ -36,11 +36,6 @@ export interface StorageOptions {
   readonly segmentBytes?: number;
   /** Maximum bytes of records in a batch; a larger record gets a batch of its own. Default 1 MiB. */
   readonly maxBatchBytes?: number;
-  /**
-   * How long the WAL must be idle, in milliseconds, before it writes an end marker: an empty batch which proves that
-   * the last one was synced. At most 100 (rule 14, corrupt disk); default 50.
-   */
-  readonly endMarkerAfterMs?: number;
   readonly timers?: Timers;
   /** Creates the member id of a new directory; 128 random bits by default. */
   readonly drawMemberId?: () => MemberId;

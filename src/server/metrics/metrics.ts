@@ -189,8 +189,8 @@ export class MemberMetrics {
     this.#proposals.inc({ outcome }, commands);
   }
 
-  readsEnded(consistency: ReadConsistency, end: ReadEnd, reads = 1): void {
-    this.#reads.inc({ consistency, outcome: end }, reads);
+  readsEnded(consistency: ReadConsistency, end: ReadEnd): void {
+    this.#reads.inc({ consistency, outcome: end });
   }
 
   /** Called once for each slot that this member proposed. */

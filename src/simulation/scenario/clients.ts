@@ -8,7 +8,6 @@ interface Proposal extends ProposalView {
 }
 
 interface Read extends ReadView {
-  readonly boot: number;
   /** The highest slot that any client knew of when this read started. A linearizable answer must include it. */
   readonly floor: number;
   /** The read index returned by the core. The read waits until that slot is applied. */
@@ -37,11 +36,6 @@ export class Clients {
 
   get reads(): ReadonlyMap<number, ReadView> {
     return this.#reads;
-  }
-
-  /** The highest slot that any client knows of. */
-  get known(): number {
-    return this.#known;
   }
 
   propose({ number, boot }: SimulatedMember, texts: readonly string[]): number {
@@ -81,12 +75,11 @@ export class Clients {
     this.#note({ type: "proposalEnded", proposal });
   }
 
-  read({ number, boot }: SimulatedMember): number {
+  read({ number }: SimulatedMember): number {
     const id = this.#reads.size + 1;
     const read: Read = {
       id,
       member: number,
-      boot,
       outcome: "open",
       answer: [],
       slot: null,

@@ -26,6 +26,10 @@ export interface WalWriterOptions extends WalDirectory {
   readonly timers: Timers;
   readonly segmentBytes: number;
   readonly maxBatchBytes: number;
+  /**
+   * How long the WAL must be idle, in milliseconds, before it writes an end marker: an empty batch which proves that
+   * the last one was synced. At most 100 (rule 14, corrupt disk).
+   */
   readonly endMarkerAfterMs: number;
   /** The summary of the existing WAL. */
   readonly summary: WalSummary;
