@@ -1,4 +1,4 @@
-import { limitError } from "../base/limit-errors.ts";
+import { errorForCode } from "../base/limit-errors.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Refusal } from "../engine/state-machine.ts";
 
@@ -10,6 +10,6 @@ export function refusalError({ code, revision, limit }: Refusal & { readonly rev
     case "SYNOD_ERR_COMPACTED":
       return new SynodError(code, undefined, { compactRevision: revision });
     default:
-      return limit === undefined ? new SynodError(code) : limitError(limit, code);
+      return errorForCode(code, limit);
   }
 }

@@ -56,6 +56,11 @@ export function limitError(limit: RefusingLimit, code: ErrorCode = "SYNOD_ERR_BU
   return new SynodError(code, message);
 }
 
+/** The error for a refusal with this code. If a limit caused the refusal, the message names it. */
+export function errorForCode(code: ErrorCode, limit: RefusingLimit | undefined): SynodError {
+  return limit === undefined ? new SynodError(code) : limitError(limit, code);
+}
+
 /** Like `limitError`, and counts the refusal in `synod_limits_reached_total`. */
 export function busyAtLimit(limit: RefusingLimit): SynodError {
   return atLimit(limit, limitError(limit));

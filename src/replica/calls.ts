@@ -1,4 +1,4 @@
-import { limitError } from "../base/limit-errors.ts";
+import { errorForCode } from "../base/limit-errors.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Clock } from "../base/time/clock.ts";
@@ -201,5 +201,5 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
 function errorOf(outcome: Outcome): SynodError {
   if (outcome instanceof SynodError) return outcome;
   if (!("code" in outcome)) return new SynodError("SYNOD_ERR_INTERNAL");
-  return outcome.limit === undefined ? new SynodError(outcome.code) : limitError(outcome.limit, outcome.code);
+  return errorForCode(outcome.code, outcome.limit);
 }

@@ -8,7 +8,7 @@ import type {
 import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
 import { clientNamespacesOf } from "../resource/access.ts";
 import { NAME_LABEL, namesOf } from "../resource/names.ts";
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { namesArchive, type PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, chartLabels, controllerLabels, memberLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
 import type { Installation } from "../resource/installation.ts";
@@ -65,7 +65,7 @@ export function networkPolicy(cluster: PaxosCluster, installation?: Installation
  */
 export function backupNetworkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null {
   const { metadata, spec } = cluster;
-  if (spec.networkPolicy?.enabled === false || (spec.backup ?? spec.restoreFrom) === undefined) return null;
+  if (spec.networkPolicy?.enabled === false || !namesArchive(spec)) return null;
   const toBucket = (spec.backup?.s3 ?? spec.restoreFrom?.s3) === undefined ? [] : [{ ports: [{ protocol: "TCP" }] }];
   return {
     apiVersion: "networking.k8s.io/v1",

@@ -1,6 +1,6 @@
 import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
-import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
+import { type Condition, type ConditionType, namesArchive } from "../resource/paxos-cluster.ts";
 import { backedUp } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
@@ -109,8 +109,7 @@ function lastResort(clusterState: ClusterState): string {
   if (quorumLostMs(clusterState, ["False", "Unknown"]) < LONG_OUTAGE_MS || withData >= majorityOf(desired)) return "";
   if (configuration !== null || withData > 0)
     return ` If the volumes of a majority are lost for good, run ${recoverCommand(cluster)}.`;
-  const hasBackups = (cluster.spec.backup ?? cluster.spec.restoreFrom) !== undefined;
-  return hasBackups ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.` : "";
+  return namesArchive(cluster.spec) ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.` : "";
 }
 
 function readyOf(clusterState: ClusterState, quorate: Verdict): Verdict {

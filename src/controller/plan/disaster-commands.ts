@@ -1,5 +1,5 @@
 // The commands that conditions name, in quotes and ready to paste.
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { namesArchive, type PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Recovery } from "../resource/recovery.ts";
 
 export function recoverCommand({ metadata }: PaxosCluster): string {
@@ -14,8 +14,9 @@ export function restoreCommand({ metadata }: PaxosCluster, source?: "restoreFrom
 
 /** How to restore a backup, as a sentence. A spec that names no archive needs one more step. */
 export function restoreAdvice(cluster: PaxosCluster): string {
-  const hasArchive = (cluster.spec.backup ?? cluster.spec.restoreFrom) !== undefined;
-  const first = hasArchive ? "To restore a backup," : "If you have a backup, name it in spec.restoreFrom, and";
+  const first = namesArchive(cluster.spec)
+    ? "To restore a backup,"
+    : "If you have a backup, name it in spec.restoreFrom, and";
   return `${first} run ${restoreCommand(cluster)}.`;
 }
 

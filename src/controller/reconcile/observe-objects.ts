@@ -29,7 +29,7 @@ import {
   ROLE_LABEL,
   SCHEDULING_RETRY_ANNOTATION,
 } from "../resource/names.ts";
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { namesArchive, type PaxosCluster } from "../resource/paxos-cluster.ts";
 import { readBootstrap } from "./bootstrap-config-map.ts";
 import { observeSecret, readAnnouncement, readKeys } from "./key-secret.ts";
 import { recordIn } from "../manifests/claim-metadata.ts";
@@ -136,9 +136,7 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
     ["NetworkPolicy", names.networkPolicy],
     ["NetworkPolicy", names.backupNetworkPolicy],
     ["ServiceAccount", names.serviceAccount],
-    ...((spec.backup ?? spec.restoreFrom) === undefined
-      ? []
-      : [["ServiceAccount", names.backupServiceAccount] as const]),
+    ...(namesArchive(spec) ? [["ServiceAccount", names.backupServiceAccount] as const] : []),
     ["ConfigMap", names.leaderConfigMap],
     ["Deployment", names.archiver],
     ["Job", names.restoreJob],

@@ -32,3 +32,8 @@ export type PaxosClusterStatus = Infer<typeof status>;
 export type MemberStatusEntry = Infer<typeof member>;
 export type Condition = Infer<typeof condition>;
 export type ConditionType = Condition["type"];
+
+/** Whether the spec names a place with backups: one to write to, or one to restore from. */
+export function namesArchive({ backup, restoreFrom }: PaxosClusterSpec): boolean {
+  return (backup ?? restoreFrom) !== undefined;
+}
