@@ -12,3 +12,5 @@ if (process.platform === "win32")
 // The package `node` gets its binary from an install script.
 if (process.env.npm_lifecycle_event?.startsWith("test") && !existsSync("node_modules/.bin/node"))
   fail("The tests need the clone's own Node.js. Run `npm install --ignore-scripts=false` first.");
+// The demo is plain JavaScript without dependencies.
+if (process.env.npm_lifecycle_event !== "demo") await import("./installed.mjs");

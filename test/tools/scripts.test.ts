@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { cpSync, existsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
 import { ROOT } from "../../tools/programs.ts";
 import { findTask, TASKS } from "../../tools/scripts/table.ts";
+import { findOldNode, Scratch } from "../harness/program.ts";
 import { grep } from "../support/repository-files.ts";
 
 const start = (...args: string[]) =>
@@ -55,5 +56,41 @@ it("`npm test` says what to do if no install script has run", () => {
   expect(spawnSync(process.execPath, [join(ROOT, "tools/preflight.mjs")], options)).toMatchObject({
     status: 1,
     stderr,
+  });
+});
+
+describe.each([findOldNode() ?? [], process.execPath].flat())("before `npm install`, on %s", (node) => {
+  const scratch = new Scratch();
+  let cwd: string;
+  let PATH: string;
+  beforeAll(() => {
+    [cwd, PATH] = [scratch.directory(), scratch.directory()];
+    for (const path of ["package.json", "build.mjs", "bin", "tools", "src/paxos-made-simple"])
+      cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
+    symlinkSync(node, join(PATH, "node"));
+  });
+  afterAll(() => scratch.clean());
+
+  /** Starts a script as npm does, but without the time that npm takes. */
+  function npmRun(line: string) {
+    const [script = "", ...args] = line.split(" ");
+    const command = [synod.scripts[script as keyof typeof synod.scripts], ...args].join(" ");
+    return spawnSync(command, { shell: true, cwd, env: { PATH, npm_lifecycle_event: script }, encoding: "utf8" });
+  }
+
+  const runsTypeScript = node === process.execPath;
+  const tasks = Object.entries(TASKS).flatMap(([script, all]) => Object.keys(all).map((task) => `${script} ${task}`));
+  const lines = new Set([...Object.keys(synod.scripts), ...tasks.map((task) => task.trim())]);
+  lines.delete("demo");
+  if (runsTypeScript) lines.delete("paxos");
+
+  it.each([...lines])("`%s` says to install", (line) => {
+    expect(npmRun(line)).toMatchObject({ status: 1, stderr: expect.stringContaining("`npm install") });
+  });
+
+  // The release workflow publishes without packages.
+  const running = ["demo --help", ...(runsTypeScript ? ["paxos", "release --publish --help"] : [])];
+  it.each(running)("`%s` runs", (line) => {
+    expect(npmRun(line)).toMatchObject({ status: 0 });
   });
 });
