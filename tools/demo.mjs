@@ -59,9 +59,9 @@ const isInstalled = (program) => spawnSync("sh", ["-c", `command -v ${program}`]
 const quote = (word) => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 /** Prints a command and starts it. It ends with this process. */
-function start(command, stdout) {
+function start(command, stdout, stderr = "inherit") {
   console.log(`$ ${command}`);
-  const child = spawn("sh", ["-c", `exec ${command}`], { stdio: ["ignore", stdout, "inherit"] });
+  const child = spawn("sh", ["-c", `exec ${command}`], { stdio: ["ignore", stdout, stderr] });
   const kill = () => child.kill();
   process.on("exit", kill);
   child.on("exit", () => process.off("exit", kill));
@@ -76,9 +76,10 @@ async function run(command, { stdout = "inherit", advice = "Fix the cause that i
 }
 
 const read = (command) => run(command, { stdout: "pipe" });
-const succeeds = async (command) => (await once(start(command, "ignore"), "close"))[0] === 0;
+/** The caller expects that this may fail, so the command's errors are not shown. */
+const succeeds = async (command) => (await once(start(command, "ignore", "ignore"), "close"))[0] === 0;
 
-/** Repeats a command for up to three minutes, until it succeeds. */
+/** Repeats a command for up to three minutes, until it succeeds. Only the last attempt prints its error. */
 async function retry(command) {
   for (const endMs = Date.now() + 180_000; Date.now() < endMs; await pause(2_000)) if (await succeeds(command)) return;
   await run(command);

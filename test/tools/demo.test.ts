@@ -12,18 +12,19 @@ afterEach(() => scratch.clean());
 
 const NODE = findOldNode() ?? process.execPath;
 const FORWARDS = "[ $1 != port-forward ] || { echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600; }";
+const FAILS = "echo an error >&2; exit 1";
 const TOOLS = { docker: "echo layers", helm: "", kubectl: FORWARDS };
 
 /** Runs the demo on a machine that has only these tools, and stops it once it is up. */
 const demo = (tools: Record<string, string>, ...args: string[]) => demoIn(scratch.directory(), tools, args);
 
-async function demoIn(HOME: string, tools: Record<string, string>, args: string[]) {
+async function demoIn(HOME: string, tools: Record<string, string>, args: string[], nodeOptions: string[] = []) {
   const record = 'echo "$KUBECONFIG$HELM_KUBECONTEXT" >> "$HOME/targets"';
   const scripts = Object.entries(tools).map(([name, script]) => [name, `${record}\n${script}`]);
   const PATH = writeStandIns(scratch.directory(), Object.fromEntries(scripts));
   symlinkSync("/bin/sh", join(PATH, "sh"));
   const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
-  const program = new Program([NODE, "tools/demo.mjs", ...args], env, ROOT);
+  const program = new Program([NODE, ...nodeOptions, "tools/demo.mjs", ...args], env, ROOT);
   await program.says(/Ctrl-C/).catch(() => {});
   program.child.kill("SIGTERM");
   // This also waits for the port-forwards, which share the script's output.
@@ -91,10 +92,30 @@ it("starts a stopped node of kind, and waits for its API server and its pods", a
     docker: "case $1 in start) : > ~/node;; exec) [ -f ~/get ];; esac",
     helm: "[ -f ~/get ]",
     // After the node's start, the first `get` and the first `exec` fail.
-    kubectl: `case $1 in get|exec) [ -f ~/node ] && [ -f ~/$1-tried ] && : > ~/$1 || { : > ~/$1-tried; exit 1; };;
+    kubectl: `case $1 in get|exec) [ -f ~/node ] && [ -f ~/$1-tried ] && : > ~/$1 || { : > ~/$1-tried; ${FAILS}; };;
       port-forward) [ -f ~/exec ] || exit 1;; esac; ${FORWARDS}`,
   });
   expect(output).toContain("Dashboard: http");
+  expect(output).not.toContain("an error");
+});
+
+it.each(["update-context", "status"])("prints no error if `minikube %s` finds no cluster", async (verb) => {
+  const { output } = await demo({ ...TOOLS, minikube: `[ $1 != ${verb} ] || { ${FAILS}; }` });
+  expect(output).toContain("Dashboard: http");
+  expect(output).not.toContain("an error");
+});
+
+it("prints only the last error of a command that it has repeated in vain", async () => {
+  // Each look at the clock takes 100 s, so the three minutes have room for one attempt before the last.
+  const clock = "data:text/javascript,let ms = 0; Date.now = () => (ms += 100_000);";
+  const tools = { ...TOOLS, kind: "", kubectl: FAILS };
+  const { code, output } = await demoIn(scratch.directory(), tools, [], ["--import", clock]);
+  expect(output.match(/^\$ kubectl get|an error/gm)?.toSorted()).toEqual([
+    "$ kubectl get",
+    "$ kubectl get",
+    "an error",
+  ]);
+  expect(code).toBe(1);
 });
 
 it("names all missing tools before it runs anything", async () => {
