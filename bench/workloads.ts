@@ -38,7 +38,7 @@ export interface LeaderFailure {
 
 export const PUT_100: Workload = {
   id: "put-100",
-  title: "put, 100 clients",
+  title: "put, 100 callers",
   op: "put",
   clients: 100,
   connections: 10,
@@ -54,7 +54,7 @@ export const PUT_100: Workload = {
 export const WORKLOADS: readonly Workload[] = [
   {
     id: "put-1",
-    title: "put, 1 client",
+    title: "put, 1 caller",
     op: "put",
     clients: 1,
     connections: 1,
@@ -65,7 +65,7 @@ export const WORKLOADS: readonly Workload[] = [
   PUT_100,
   {
     id: "put-1000",
-    title: "put, 1,000 clients",
+    title: "put, 1,000 callers",
     op: "put",
     clients: 1_000,
     connections: 100,
@@ -73,10 +73,10 @@ export const WORKLOADS: readonly Workload[] = [
     ops: 80_000,
     minRatio: 4,
   },
-  { ...PUT_100, id: "put-100-secure", title: "put, 100 clients, TLS and tokens", secure: true },
+  { ...PUT_100, id: "put-100-secure", title: "put, 100 callers, TLS and tokens", secure: true },
   {
     id: "read-1",
-    title: "linearizable read, 1 client",
+    title: "linearizable read, 1 caller",
     op: "read",
     clients: 1,
     connections: 1,
@@ -86,7 +86,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     id: "read-100",
-    title: "linearizable read, 100 clients",
+    title: "linearizable read, 100 callers",
     op: "read",
     clients: 100,
     connections: 10,
@@ -96,7 +96,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     id: "read-1000",
-    title: "linearizable read, 1,000 clients",
+    title: "linearizable read, 1,000 callers",
     op: "read",
     clients: 1_000,
     connections: 100,
@@ -106,7 +106,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     id: "transaction-100",
-    title: "transaction, 100 clients",
+    title: "transaction, 100 callers",
     op: "transaction",
     clients: 100,
     connections: 10,
@@ -116,7 +116,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     id: "renew-1",
-    title: "lease renewal, 1 client",
+    title: "lease renewal, 1 caller",
     op: "renew",
     clients: 1,
     connections: 1,
@@ -126,7 +126,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     id: "renew-100",
-    title: "lease renewal, 100 clients",
+    title: "lease renewal, 100 callers",
     op: "renew",
     clients: 100,
     connections: 10,

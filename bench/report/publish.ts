@@ -63,9 +63,9 @@ function summaryOf(results: Results): string {
   const [puts, reads] = [own("put-100", "put-1000"), own("read-100", "read-1000")];
   const [apiPuts, apiReads] = [api("put-100", "put-1000"), api("range-100", "range-1000")];
   return [
-    `- With 100 and 1,000 clients, synod makes ${puts} etcd's puts, and ${reads} its reads.`,
-    `- With TLS, tokens and 100 clients, it makes ${own("put-100-secure")} etcd's puts.`,
-    `- With 100 and 1,000 clients of etcd's own tool, synod makes ${apiPuts} the puts, and ${apiReads} the reads.`,
+    `- With 100 and 1,000 callers, synod makes ${puts} etcd's puts, and ${reads} its reads.`,
+    `- With TLS, tokens and 100 callers, it makes ${own("put-100-secure")} etcd's puts.`,
+    `- With 100 and 1,000 callers of etcd's own tool, synod makes ${apiPuts} the puts, and ${apiReads} the reads.`,
   ].join("\n");
 }
 
@@ -75,7 +75,7 @@ function times(ratios: readonly number[]): string {
 }
 
 function apiTable({ etcdApi }: Results): string {
-  const headings = CLIENT_COUNTS.map((count) => (count === 1 ? "1 client" : `${count.toLocaleString("en")} clients`));
+  const headings = CLIENT_COUNTS.map((count) => (count === 1 ? "1 caller" : `${count.toLocaleString("en")} callers`));
   const rows = COMMANDS.map((command) => [
     `\`${command}\``,
     ...CLIENT_COUNTS.map((count) => etcdApi[`${command}-${count}`]?.toFixed(1) ?? MISSING),

@@ -43,6 +43,11 @@ describe("documentation", () => {
     expect(broken).toEqual([]);
   });
 
+  it("never leads a reader to the package `synod` on npm, which is not this project", () => {
+    const trap = /(from |require\()"synod["/]|npm (install|i|add)( -\S+)* synod(?![\w-]|@npm:)|npx (-y )?synod/;
+    expect(pages.filter(({ text }) => trap.test(text)).map(({ path }) => path)).toEqual([]);
+  });
+
   it("names only files that exist", () => {
     const missing = pages.flatMap(({ path, text }) =>
       [...text.matchAll(/`((?:src|test|docs|helm|k8s|bench|bin|tools)\/[\w./-]+\.[a-z]+)`/g)]

@@ -12,7 +12,7 @@ it("the charts, the tables and the summary show the published run: `npm run benc
 
 it.each([
   ["a commit", { commit: null }],
-  ["put, 1 client", { series: [] }],
+  ["put, 1 caller", { series: [] }],
   ["longest pause", { trials: [] }],
   ["planned stop", { gaps: [] }],
   ["etcd's API", { etcdApi: {} }],

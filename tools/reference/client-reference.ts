@@ -8,7 +8,7 @@ const INTRODUCTION = `# Client reference
 <!-- \`npm run generate reference\` writes this page from the doc comments in src. -->
 
 Read [the guide](../how-to/client.md) first. The package \`synod\` exports the same names as \`synod-client\`.
-It also has the entries of \`synod-replica\`, as \`synod/replica\`, \`synod/simulate\` and so on.`;
+It also has the entries of \`synod-replica\`, as \`synod/replica\`, \`synod/simulate\` and so on. The plain name on npm does not belong to this project.`;
 
 const ENTRY_POINTS = Object.entries(synod.exports).flatMap(([path, targets]) => {
   if (typeof targets === "string") return [];

@@ -9,7 +9,9 @@ const invoicesOf = ({ output }: Program): number[] => (output.match(/(?<=sends i
 it("the README's example runs on one of three replicas, and hands over on SIGTERM", async () => {
   await using cluster = await startCluster();
   const block = BLOCKS.find(({ page, code }) => page === "README.md" && code.includes("whileLeading"));
-  const code = String(block?.code).replace("127.0.0.1:7400", cluster.endpoints.join());
+  const code = String(block?.code)
+    .replace('"synod-client"', '"synod"')
+    .replace("127.0.0.1:7400", cluster.endpoints.join());
   const command = [process.execPath, "--conditions=synod-source", "--input-type=module-typescript", "-e", code];
   const replicas = new Set([1, 2, 3].map(() => new Program(command, {}, ROOT)));
   onTestFinished(() => replicas.forEach(({ child }) => child.kill("SIGKILL")));

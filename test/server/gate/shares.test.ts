@@ -96,7 +96,8 @@ function waitingForSeats(): Take {
   return (address) => seats.request(address === GREEDY ? greedy : neighbour, () => {}) !== null;
 }
 
-function waitingWrites(): Take {
+/** The gate names the owner of only some writes, such as a principal's transactions. Here each write has one. */
+function waitingWritesWithOwners(): Take {
   const world = new WriteWorld({ maxWrites: 40, maxBytes: 40_000 });
   for (let count = 0; count <= 20; count++) world.submit(put("a", ""));
   return (name) => world.submit(Buffer.concat([encodeOwner({ ...NOBODY, name }), put("a", "")])).length === 0;
@@ -133,7 +134,7 @@ it.each<[string, number, () => Take | Promise<Take>, string?]>([
   ["watches over HTTP", LIMITS.httpWatches.value, () => overHttp("/v1/watch"), "httpWatches"],
   ["connections", 20, () => overHttp("/v1/watch", 40)],
   ["waiting logins and reads", 20, waitingForSeats],
-  ["waiting writes", 19, waitingWrites],
+  ["waiting writes that name their owner", 19, waitingWritesWithOwners],
   ["checks of tokens", LIMITS.tokenChecks.value, tokenChecks],
 ])("a client gets four fifths of the %s, and its neighbour four fifths of the rest", async (_, size, create, limit) => {
   const reported = reportedLimits();
@@ -150,6 +151,23 @@ it.each<[string, number, () => Take | Promise<Take>, string?]>([
     free -= held;
   }
   if (limit !== undefined) expect(reported).toEqual([limit, limit]);
+});
+
+it.each<[string, Permissions, boolean, boolean]>([
+  ["addresses share one flow", Permissions.ALL_KEYS, false, true],
+  ["principals that may write all keys share one flow", Permissions.ALL_KEYS, true, true],
+  ["principals with a prefix have a flow each", new Permissions([{ prefix: "a", may: "write" }]), true, false],
+])("in the write queue, the plain puts of %s", (_, permissions, isPrincipal, neighbourIsRefused) => {
+  const world = new WriteWorld({ maxWrites: 40, maxBytes: 40_000 });
+  const isRefused = (address: string): boolean => {
+    let refused = false;
+    const member: Pick<Service, "write"> = { write: (command) => void (refused = world.submit(command).length > 0) };
+    const client = { scope: isPrincipal ? address : null, flow: addressFlow(address), permissions, counters: {} };
+    new AuthorizedService(member as Service, client as Authority).write(put("a", ""), () => {});
+    return refused;
+  };
+  while (!isRefused(GREEDY));
+  expect(isRefused(NEIGHBOUR)).toBe(neighbourIsRefused);
 });
 
 it.each([

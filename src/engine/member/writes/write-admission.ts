@@ -76,7 +76,7 @@ export interface Admitted {
  * outcome reaches its client through `answer`, exactly once. A write is refused, with nothing changed:
  *
  * - in `submit`, if the member's status serves no clients (see the table in `status.ts`)
- * - in `enqueue`, if the member holds too many writes, or too many of this client's principal
+ * - in `enqueue`, if the member holds too many writes, or too many of this write's flow (see `flowOf`)
  * - in `takeToPropose`, if it would grow a state that has reached the memory quota and cannot make room
  * - there and in `takeToForward`, if it is too new for the state's version, or too many expensive writes wait
  * - in `refuseLeaderOnly`, if it was meant for this member as the leader, and another one leads

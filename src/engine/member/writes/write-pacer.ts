@@ -32,7 +32,7 @@ const emptyCostClass = (): CostClass => ({ weight: 0, flows: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
-/** Tells the principals behind commands apart. All clients without one are the same flow. */
+/** Tells the senders of commands apart. All commands that name none, such as most plain puts, are the same flow. */
 export function flowOf(command: Uint8Array, senderBytes: number): string {
   return senderBytes === 0 ? "" : command.subarray(0, senderBytes).join();
 }
