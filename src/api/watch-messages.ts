@@ -30,7 +30,7 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "../store/watch-ty
  */
 
 const AT_POSITION = 1;
-/** The filters of a watch. In a watch request, the flag bits 2 and 4 hold an index into this list. */
+/** The filters of a watch. Neither reorder nor extend them: the flag bits 2 and 4 of a request hold their index. */
 const FILTERS = [undefined, "puts", "deletes", "leased"] as const;
 const WITHOUT_PREVIOUS = 8;
 

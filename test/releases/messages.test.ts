@@ -29,6 +29,9 @@ describe("the samples of messages", () => {
 
   it("are each in the fixtures of some version", () => {
     const missing = SAMPLES.map(({ name }) => name).filter((name) => !RELEASES.some(({ saved }) => name in saved));
-    expect(missing, "Run `npm run release fixtures`, and commit its files").toEqual([]);
+    expect(
+      missing,
+      "Make the fixtures as docs/contributing/releasing.md says, for a version that is not released",
+    ).toEqual([]);
   });
 });

@@ -38,7 +38,7 @@ const MAX_FRAME_BYTES = 2_048;
 /** The limit of a WebSocket ping's payload. `Connection.challenge` sends the boot nonce in a ping. */
 const MAX_BOOT_BYTES = 125;
 
-/** Encodes a hello. Later versions may only add fields at the end, so that every version can decode it. */
+/** Encodes a hello. Later versions may only add optional fields at the end, so that every version can decode it. */
 export function encodeHello(hello: Hello, dialled: MemberId | null, route = NO_ROUTE): Uint8Array {
   const writer = new ByteWriter().u32(MAGIC).u32(hello.version).u32(hello.oldestVersion);
   writeMemberId(writer, dialled ?? NO_MEMBER_ID);

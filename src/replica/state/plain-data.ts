@@ -3,8 +3,8 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { isPlainObject } from "../../base/input/checks.ts";
 
 /**
- * The kinds of values that hold others. A dictionary is an object without a prototype. Do not reorder them: the index
- * is their tag in the encoding.
+ * The kinds of values that hold others. A dictionary is an object without a prototype. Neither reorder nor extend them:
+ * the index is their tag in the encoding.
  */
 export const CONTAINERS = ["object", "dictionary", "array", "map", "set"] as const;
 export type Container = (typeof CONTAINERS)[number];
