@@ -16,7 +16,10 @@ import { Session, UseOrder } from "./session.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
 
 const RECORD_KIND = 4;
-/** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */
+/**
+ * The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. It is
+ * part of the effect of commands, so a change needs a new state version.
+ */
 const ENDED_PER_COMMAND = bound("endedSessionsPerCommand", 8);
 /** The approximate size of a session without its results, in bytes. */
 const SESSION_BYTES = 512;
