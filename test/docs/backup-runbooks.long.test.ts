@@ -11,7 +11,8 @@ import { STEP_TIMEOUT_MS, statusOf, untilServing } from "../harness/process/clus
 import { get, metric, put } from "../harness/process/http.ts";
 import type { Program } from "../harness/program.ts";
 import { mountable, SmallDisk } from "../process/small-disk.ts";
-import { HAS_SERVICE_USER, Operator } from "./operator.ts";
+import { HAS_SERVICE_USER } from "../harness/process/service-user.ts";
+import { Operator } from "./operator.ts";
 import { BLOCKS } from "./snippets/blocks.ts";
 
 const PATIENCE = { timeout: STEP_TIMEOUT_MS };

@@ -1,15 +1,9 @@
-import { spawnSync } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Person } from "../backup/revert/person.ts";
-import { MAIN } from "../harness/paths.ts";
+import { AS_NOBODY, HAS_SERVICE_USER, NOBODY } from "../harness/process/service-user.ts";
 import type { Program } from "../harness/program.ts";
 
-const NOBODY = 65_534;
-const AS_NOBODY = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
-
-/** Whether services get a user of their own. That needs root, and a clone and a Node.js that everybody can read. */
-export const HAS_SERVICE_USER = spawnSync("setpriv", [...AS_NOBODY, process.execPath, MAIN, "--version"]).status === 0;
 const SERVICE_UID = HAS_SERVICE_USER ? NOBODY : (process.getuid?.() ?? 0);
 
 /** A person who types as root, while members and archivers run as another user, as with `deploy/synod.service`. */
@@ -29,7 +23,7 @@ export class Operator extends Person {
 
   /** Starts a command as the service's user. */
   serve(line: string): Program {
-    return this.start(HAS_SERVICE_USER ? `setpriv ${AS_NOBODY.join(" ")} ${line}` : line);
+    return this.start(HAS_SERVICE_USER ? `${AS_NOBODY.join(" ")} ${line}` : line);
   }
 
   /** Adapts a command of a guide to the member `name`, whose /var/lib/synod is the directory of that name. */

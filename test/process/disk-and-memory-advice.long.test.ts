@@ -8,13 +8,12 @@ import { freePorts } from "../harness/free-ports.ts";
 import { statusOf, until, untilServing } from "../harness/process/cluster.ts";
 import { type Answer, call, get, metric, put } from "../harness/process/http.ts";
 import { SYNOD, synod } from "../harness/process/separate-members.ts";
+import { AS_NOBODY, HAS_SERVICE_USER, NOBODY } from "../harness/process/service-user.ts";
 import { Program, Scratch } from "../harness/program.ts";
 import { corruptLog } from "./corruption.ts";
 import { mountable, SmallDisk } from "./small-disk.ts";
 
 const MIB = 1024 * 1024;
-const NOBODY = 65_534;
-const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
 const LARGE = "v".repeat(1_000_000);
 const DISKS_FULL = /disks are full\. Enlarge the volumes/;
 const MEMORY_FULL = /memory quota\. Delete data, or give the members more memory/;
@@ -122,7 +121,7 @@ async function fillDisk(member: Service): Promise<void> {
   });
 }
 
-describe.skipIf(!mountable("tmpfs"))("a full disk", () => {
+describe.skipIf(!HAS_SERVICE_USER || !mountable("tmpfs"))("a full disk", () => {
   it("is not freed by deleting all keys at once, but by a larger volume", async () => {
     const [member] = await start("tmpfs", [64]);
     await fillDisk(member);
@@ -181,7 +180,7 @@ describe.skipIf(!mountable("tmpfs"))("a full disk", () => {
   });
 });
 
-describe.skipIf(!mountable("tmpfs"))("full memory", () => {
+describe.skipIf(!HAS_SERVICE_USER || !mountable("tmpfs"))("full memory", () => {
   it.each([256, 512])(
     "of %i MiB never fills a volume of twice that size, and a delete frees it",
     async (mib) => {
@@ -252,7 +251,7 @@ describe.skipIf(!mountable("tmpfs"))("full memory", () => {
   });
 });
 
-describe.skipIf(!mountable("ext4"))("a failing disk", () => {
+describe.skipIf(!HAS_SERVICE_USER || !mountable("ext4"))("a failing disk", () => {
   it("that hangs needs no restart", async () => {
     const [member] = await start("ext4", [128]);
     await member.disk.frozen(async () => {
