@@ -87,6 +87,13 @@ export const LEFT_OUT: readonly Entry[] = [
 /** These run and may fail, because they expect a quirk of etcd, or a detail in which synod differs on purpose. */
 export const QUIRKS: readonly Entry[] = [
   {
+    suite: "python-etcd3",
+    reason:
+      "It expects two writes in the first response of a watch. " +
+      "A follower acknowledges a write before it applies it, so the second write can come in the next response.",
+    tests: "TestEtcd3::test_watch_responses",
+  },
+  {
     suite: "common",
     reason: "A healthy etcd refuses to change its members during its first five seconds.",
     tests: `TestMemberAdd/*/StrictReconfigCheck/NoWaitForQuorum/Peer*

@@ -100,6 +100,13 @@ describe("keys", () => {
       await put("own", "after");
       expect((await call.next()).events[0].kv.value).toBe("after");
       call.cancel();
+      const { revision } = (await put("own", "first")).header;
+      await put("own", "second");
+      const history = await watch({ key: bytes("own"), start_revision: revision });
+      const values: string[] = [];
+      while (values.length < 2) for (const { kv } of (await history.next()).events) values.push(kv.value);
+      expect(values).toEqual(["first", "second"]);
+      history.cancel();
     }
   });
 });
