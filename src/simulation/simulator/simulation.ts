@@ -171,7 +171,9 @@ class Simulation {
     await this.#expectLeasesEnd();
     this.#checkHistory();
     const drift = Math.max(...this.#plan.clockRates) - Math.min(...this.#plan.clockRates);
-    const jumpMs = MAX_STEP_MS * (this.#faults.counts["clockStep"] ?? 0);
+    // A clock jump can advance log time twice by up to `MAX_STEP_MS`. The `Ticker` first makes up the ticks that it had
+    // planned to sleep through, and the rest of the jump then counts as one late tick.
+    const jumpMs = 2 * MAX_STEP_MS * (this.#faults.counts["clockStep"] ?? 0);
     const state = new StoreState(this.#plan.stateLimits);
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
     await this.#expectEachVoterEndsLease();
