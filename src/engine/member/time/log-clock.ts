@@ -37,8 +37,9 @@ export const MAX_UNLOGGED_MS = 30_000;
  * and then follows this leader's monotonic clock.
  *
  * Wall clocks are not used, because they jump and differ between machines: a window of ten minutes could end at once.
- * Time without a leader does not count, nor does time during which the leader was paused. So whatever expires by log
- * time lives a little longer than configured, never shorter (rule 25, leases).
+ * Time without a leader does not count. A pause of the leader counts for at most twice `MAX_STEP_MS`: once for the
+ * sleep that its `Ticker` had planned, and once for the late tick. So whatever expires by log time lives a little
+ * longer than configured, never shorter (rule 25, leases).
  */
 export class LogClock {
   readonly #time = new AwakeTime(0, MAX_STEP_MS);
