@@ -1,23 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  readRequest,
-  type Request,
-  writeReadRequest,
-  writeStatusRequest,
-  writeWriteRequest,
-} from "../../src/api/client-protocol.ts";
-import {
-  readReply,
-  type Reply,
-  writeErrorReply,
-  writeReadReply,
-  writeResultReply,
-  writeStatusReply,
-} from "../../src/api/replies.ts";
+import { readRequest, type Request } from "../../src/api/client-protocol.ts";
+import { readReply, type Reply } from "../../src/api/replies.ts";
 import { ByteReader, DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { writeReply, writeRequest } from "../fixtures/messages/clients.ts";
 import { errorCode, query, queryResult, result } from "../store/arbitraries.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 
@@ -47,21 +35,6 @@ const reply: fc.Arbitrary<Reply> = fc.oneof(
   }),
 );
 
-function encodeRequest(writer: ByteWriter, item: Request): void {
-  if (item.op === "write") writeWriteRequest(writer, item.id, item.command);
-  else if (item.op === "read") writeReadRequest(writer, item.id, item.query, item.consistency);
-  else if (item.op === "status") writeStatusRequest(writer, item.id);
-  else throw new Error("test/api/watch-messages.test.ts tests watches");
-}
-
-function encodeReply(writer: ByteWriter, item: Reply): void {
-  if (item.type === "result") writeResultReply(writer, item.id, item.result);
-  else if (item.type === "read") writeReadReply(writer, item.id, item.result);
-  else if (item.type === "status") writeStatusReply(writer, item.id, item.status);
-  else if (item.type === "error") writeErrorReply(writer, item.id, item.error);
-  else throw new Error("test/api/watch-messages.test.ts tests watches");
-}
-
 function decodeAll<T>(message: Uint8Array, decode: (reader: ByteReader) => T): T[] {
   const reader = new ByteReader(message);
   const items: T[] = [];
@@ -82,7 +55,7 @@ describe("requests", () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 8 }), (requests) => {
         const writer = new ByteWriter();
-        for (const item of requests) encodeRequest(writer, item);
+        for (const item of requests) writeRequest(writer, item);
         expect(decodeAll(writer.finish(), readRequest)).toEqual(requests);
       }),
     );
@@ -100,7 +73,7 @@ describe("requests", () => {
     fc.assert(
       fc.property(request, fc.nat(), fc.nat(255), fc.nat(), (item, at, byte, length) => {
         const writer = new ByteWriter();
-        encodeRequest(writer, item);
+        writeRequest(writer, item);
         const message = writer.finish();
         message[at % message.length] = byte;
         isValueOrDecodeError(() => decodeAll(message.subarray(0, length % (message.length + 1)), readRequest));
@@ -114,7 +87,7 @@ describe("replies", () => {
     fc.assert(
       fc.property(fc.array(reply, { maxLength: 8 }), (replies) => {
         const writer = new ByteWriter();
-        for (const item of replies) encodeReply(writer, item);
+        for (const item of replies) writeReply(writer, item);
         const read = decodeAll(writer.finish(), readReply);
         expect(read).toEqual(replies);
         for (const [index, item] of replies.entries()) {
@@ -137,7 +110,7 @@ describe("replies", () => {
     fc.assert(
       fc.property(reply, fc.nat(), fc.nat(255), (item, at, byte) => {
         const writer = new ByteWriter();
-        encodeReply(writer, item);
+        writeReply(writer, item);
         const message = writer.finish();
         message[at % message.length] = byte;
         isValueOrDecodeError(() => decodeAll(message, readReply));
