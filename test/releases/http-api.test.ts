@@ -1,0 +1,29 @@
+// Members, the controller and the command line call each other's HTTP routes across versions, also the internal routes.
+// test/docs/reference.test.ts checks that docs/openapi.json describes the routes of this version.
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { CURRENT_OPENAPI_FILE, openApiFile, versionsWithFixtures } from "../../tools/release/fixtures.ts";
+
+/** Keywords that a later version may change: text for people, and bounds such as the longest key. */
+const MAY_CHANGE = /^(description|summary|pattern|(min|max)(imum|Length|Items))$/;
+
+/**
+ * Rewrites one value of an OpenAPI document for `toMatchObject`, which allows more entries in an object, but not in an
+ * array. So a list that may grow becomes an object, and the list of required fields stays an array.
+ */
+function comparable(key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return MAY_CHANGE.test(key) ? undefined : value;
+  // A schema without required fields gets an empty list, so that its first required field is a difference too.
+  if (!Array.isArray(value)) return "properties" in value ? { required: [], ...value } : value;
+  if (key === "required") return (value as string[]).toSorted();
+  if (key === "parameters") return Object.fromEntries(value.map((item) => [`${item.in} ${item.name}`, item]));
+  if (key === "enum") return Object.fromEntries(value.map((item) => [item, item]));
+  // The alternatives of a `oneOf` have no names, so they are compared by position. Add a new one at the end.
+  return Object.fromEntries(value.entries());
+}
+
+const readApi = (file: string): object => JSON.parse(readFileSync(file, "utf8"), comparable);
+
+it.each(versionsWithFixtures())("the HTTP API keeps the routes, fields and values of version %s", (version) => {
+  expect(readApi(CURRENT_OPENAPI_FILE)).toMatchObject(readApi(openApiFile(version)));
+});
