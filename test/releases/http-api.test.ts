@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { CURRENT_OPENAPI_FILE, openApiFile, versionsWithFixtures } from "../../tools/release/fixtures.ts";
 
-/** Keywords that a later version may change: text for people, and bounds such as the longest key. */
-const MAY_CHANGE = /^(description|summary|pattern|(min|max)(imum|Length|Items))$/;
+/** Keywords that a later version may change: annotations, and bounds such as the longest key. */
+const MAY_CHANGE = /^(openapi|x-internal|description|summary|pattern|(min|max)(imum|Length|Items))$/;
 
 /**
  * Rewrites one value of an OpenAPI document for `toMatchObject`, which allows more entries in an object, but not in an
@@ -13,13 +13,15 @@ const MAY_CHANGE = /^(description|summary|pattern|(min|max)(imum|Length|Items))$
  */
 function comparable(key: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null) return MAY_CHANGE.test(key) ? undefined : value;
+  // A route that had no body must not begin to require one.
+  if ("operationId" in value) return { requestBody: { required: false }, ...value };
   // A schema without required fields gets an empty list, so that its first required field is a difference too.
   if (!Array.isArray(value)) return "properties" in value ? { required: [], ...value } : value;
   if (key === "required") return (value as string[]).toSorted();
   if (key === "parameters") return Object.fromEntries(value.map((item) => [`${item.in} ${item.name}`, item]));
   if (key === "enum") return Object.fromEntries(value.map((item) => [item, item]));
   // The alternatives of a `oneOf` have no names, so they are compared by position. Add a new one at the end.
-  return Object.fromEntries(value.entries());
+  return key === "oneOf" ? Object.fromEntries(value.entries()) : value;
 }
 
 const readApi = (file: string): object => JSON.parse(readFileSync(file, "utf8"), comparable);

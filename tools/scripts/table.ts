@@ -52,7 +52,7 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
       takes: "VERSION",
     },
     fixtures: {
-      does: "saves the data and messages that later releases must read",
+      does: "saves the data, messages and HTTP routes that later releases must read",
       steps: ["node test/fixtures/main.ts"],
     },
     "pack-client": { does: "packs synod-client", steps: ["node tools/client-package/main.ts"], takes: "[DIRECTORY]" },
