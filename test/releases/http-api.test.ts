@@ -15,6 +15,8 @@ function comparable(key: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null) return MAY_CHANGE.test(key) ? undefined : value;
   // A route that had no body must not begin to require one.
   if ("operationId" in value) return { requestBody: { required: false }, ...value };
+  // A body is optional unless it says otherwise.
+  if (key === "requestBody") return { required: false, ...value };
   // A schema without required fields gets an empty list, so that its first required field is a difference too.
   if (!Array.isArray(value)) return "properties" in value ? { required: [], ...value } : value;
   if (key === "required") return (value as string[]).toSorted();
