@@ -72,6 +72,8 @@ describe("volumes that outlive their claims", () => {
 
   test("are reported with the cure if they had no member at the deletion", async () => {
     await uninstall();
+    // The pod of the last scale-down may still be terminating, and this test needs its volume to have no member.
+    await shell.type("kubectl wait --for=delete pod/synod-1 --timeout=2m");
     await shell.type(blocksIn("docs/how-to/operations.md", "Start afresh")[0]?.replaceAll("demo", "synod") ?? "");
     await helmInstall("replicas=3");
     await expect.poll(() => condition("Ready"), SLOWLY).toContain("left over from an earlier install");
