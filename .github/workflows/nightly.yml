@@ -37,6 +37,8 @@ jobs:
             command: npm run bench -- --time-limits
           - name: stress
             command: npm run check stress -- --minutes 30
+          - name: audit
+            command: npm audit --omit=dev
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

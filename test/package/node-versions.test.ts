@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import synod from "../../package.json" with { type: "json" };
+import { TOOLS } from "../../tools/install/table.ts";
+import { ALL_SUITES } from "../../tools/suites/table.ts";
 import { ROOT } from "../../tools/programs.ts";
 import { requireMemberPlatform } from "../../src/base/system/platform.ts";
 
@@ -19,9 +21,16 @@ const RELEASES = OLDEST.flatMap(([major = 0, minor = 0]): [version: string, runs
 ]).concat([[`v${MAJOR + 1}.0.0`, true]]);
 const refusal = (version: string): string => `needs Node.js ${synod.engines.node}, and this is ${version}.`;
 
-it("the newest promised major version begins with the release of the clone", () => {
+it("the clone has a release of the newest promised major version", () => {
   expect(process.versions.node).toBe(TESTED);
-  expect(OLDEST.at(-1)?.join(".")).toBe(TESTED);
+  const [major, minor = Infinity] = OLDEST.at(-1) ?? [];
+  expect(MAJOR).toBe(major);
+  expect(MINOR).toBeGreaterThanOrEqual(minor);
+});
+
+it.each(OLDEST)("a suite runs on the oldest promised release of Node.js %i", (major, minor, patch) => {
+  expect(TOOLS[`node${major}`]).toMatchObject({ version: `${major}.${minor}.${patch}` });
+  expect(ALL_SUITES.map(({ command }) => command[0])).toContain(`node${major}`);
 });
 
 it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/replica-package/README.md"])(
@@ -40,7 +49,9 @@ it("no snippet and no example has `using`, which Node.js 22 cannot parse", () =>
 it("the image has the promised major version, and names a promised release as tested", () => {
   const tags = [...readFileSync(join(ROOT, "Dockerfile"), "utf8").matchAll(/\bnode:(\d+)(?:\.(\d+))?/g)];
   expect(new Set(tags.map(([, major]) => Number(major)))).toEqual(new Set([MAJOR]));
-  expect(Number(tags.find(([, , minor]) => minor !== undefined)?.[2])).toBeGreaterThanOrEqual(MINOR);
+  expect(Number(tags.find(([, , minor]) => minor !== undefined)?.[2])).toBeGreaterThanOrEqual(
+    OLDEST.at(-1)?.[1] ?? Infinity,
+  );
 });
 
 it.each(RELEASES)("the command, with no other Node.js than %s, runs: %s", (version, runs) => {

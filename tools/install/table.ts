@@ -44,6 +44,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
   node22: { from: "conda-forge", name: "nodejs", version: oldestNode(22), renames: "node" },
   node24: { from: "conda-forge", name: "nodejs", version: oldestNode(24), renames: "node" },
+  node26: { from: "conda-forge", name: "nodejs", version: oldestNode(26), renames: "node" },
   pnpm: { from: "npm", name: `@pnpm/exe.${PLATFORM}`, version: "12.31.0", file: "pnpm" },
   // The tests of python-etcd3 need packages that newer versions cannot run.
   "python3.11": { from: "conda-forge", name: "python", version: "3.11.14" },

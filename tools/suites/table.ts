@@ -102,6 +102,7 @@ export const ALL_SUITES: readonly Suite[] = [
   ...[...DIRECTORIES].map((directory) => long(directory, `${directory}/**/*`)),
   onNode("node22"),
   onNode("node24"),
+  onNode("node26"),
   { name: "conformance", command: [...CONFORMANCE, "--jobs=2"] },
   { name: "kubernetes", command: KUBERNETES },
 ];
