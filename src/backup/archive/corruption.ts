@@ -1,7 +1,7 @@
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
 import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
-import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
+import { type TimelineId, fileName, idOf, isBackup, neededFiles, type ArchiveFile } from "./archive-file.ts";
 import { readChecksummed } from "./log-segment.ts";
 
 /** The suffix of the empty file that marks an archived file as corrupt, so that every listing shows the corruption. */
@@ -42,14 +42,16 @@ export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<b
 
 /** Reads all files again and again, from the newest on, and marks the corrupt ones. */
 export class Scrubber {
+  /** The name of the full backup of the newest state, as of the last time that the scrubber could read it. */
+  readableBackup = "";
   #lastName = "";
-  /** The name of the last file that the last step could not read. */
+  /** The name of the file at which the last step failed. */
   #stuckAt = "";
   #notBeforeMs = -Infinity;
-  /** The last file that the scrubber could not read, among those outside the archiver's own timeline. */
+  /** The last file that the scrubber could not read, among those that the newest state does not need. */
   #unreadable: { readonly name: string; readonly message: string } | null = null;
 
-  /** Names a file of another timeline that could not be verified. */
+  /** Names a file that could not be verified, and that the newest state does not need. */
   get warnings(): string[] {
     return this.#unreadable === null ? [] : [this.#unreadable.message];
   }
@@ -62,9 +64,8 @@ export class Scrubber {
   }
 
   /**
-   * Verifies the next few files, if the rate allows it. `nowMs` is monotonic. Throws in each step while a file of the
-   * timeline `own` is unreadable, because a restore of this cluster may need it. An unreadable file of another timeline
-   * is only a warning.
+   * Verifies the next few files, if the rate allows it. `nowMs` is monotonic. Throws in each step while a file is
+   * unreadable that the newest state of the timeline `own` needs. Any other unreadable file is only a warning.
    */
   async step(store: BackupStore, files: readonly ArchiveFile[], own: TimelineId, nowMs: number): Promise<void> {
     if (!files.some(({ name }) => name === this.#unreadable?.name)) this.#unreadable = null;
@@ -73,16 +74,18 @@ export class Scrubber {
     const rate = Math.min(SCRUB.fastest, Math.max(SCRUB.slowest, total / SCRUB.everyMs));
     const all = files.toSorted((a, b) => (a.name < b.name ? 1 : -1));
     const left = all.filter(({ name }) => name < this.#lastName);
-    [this.#notBeforeMs, this.#stuckAt] = [nowMs, ""];
+    const needed = neededFiles(files.filter((file) => idOf(file) === idOf(own)));
+    this.#notBeforeMs = nowMs;
     for (const file of (left.length > 0 ? left : all).slice(0, SCRUB.filesPerStep)) {
       if (file.name === this.#unreadable?.name) this.#unreadable = null;
       const isSound = await isIntact(store, file).catch((error: Error) => {
         this.#stuckAt = file.name;
-        if (!isUnreadable(error) || idOf(file) === idOf(own)) throw error;
+        if (!isUnreadable(error) || needed.includes(file)) throw error;
         this.#unreadable = { name: file.name, message: asSentence(error.message) };
       });
       if (isSound === false) await markCorrupt(store, file);
-      this.#lastName = file.name;
+      if (file === needed[0]) this.readableBackup = file.name;
+      [this.#lastName, this.#stuckAt] = [file.name, ""];
       this.#notBeforeMs += file.bytes / rate;
       // End this scrubbing step after a full backup, because it may be large, and segments are merged only afterwards.
       if (isBackup(file)) return;

@@ -1,4 +1,4 @@
-import { type ArchiveReport, type LogPage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
+import { type ArchiveReport, chooseAdvice, type LogPage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { count, shellWord } from "../../base/text/printable.ts";
 import { orAborted, untilAborted } from "../../base/time/abort-signals.ts";
@@ -18,7 +18,7 @@ import {
 import { standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/corruption.ts";
 import { mergeSegments } from "../archive/merge-segments.ts";
-import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
+import { isBackup, LOG_DIRECTORY, neededFiles, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./archiver-client.ts";
@@ -84,7 +84,7 @@ export class Archiver {
   #writer: TimelineWriter | null = null;
   #inspection: Inspection | null = null;
   #untidy: Inspection | null = null;
-  /** While the end of the timeline is unreadable: the name of the full backup that was the newest when that began. */
+  /** The name of the newest full backup when the timeline's end became unreadable, until a restore is known to work. */
   #unreadableFrom: string | undefined;
   /** When the log was last read, and when the last copy ended if it succeeded. */
   #readMs = 0;
@@ -254,11 +254,10 @@ export class Archiver {
     const own = timelineOf(catalog, writer);
     await this.#leaveIfForked(writer, own?.end);
     const newest = own?.files.findLast(isBackup);
-    const needed = own?.files.slice(own.files.findLastIndex(isBackup)) ?? [];
-    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, needed));
-    const isFirstFailure = this.#unreadableFrom === undefined;
-    this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name ?? "");
+    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, neededFiles(own?.files ?? [])));
     if (unreadable !== undefined) {
+      const isFirstFailure = this.#unreadableFrom === undefined;
+      this.#unreadableFrom ??= newest?.name ?? "";
       if (isFirstFailure) throw unreadable;
       writer.disown();
       // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
@@ -267,6 +266,8 @@ export class Archiver {
         throw unreadable;
       return this.#inspect(writer);
     }
+    // A new full backup ends the fault only once the scrubber has read it, because a listing reads just its header.
+    if ([this.#unreadableFrom, this.#scrubber.readableBackup].includes(newest?.name)) this.#unreadableFrom = undefined;
     // Check that a newly seen full backup is this cluster's, because a copy of the cluster may write to the same
     // timeline.
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.writer !== writer);
@@ -278,8 +279,7 @@ export class Archiver {
       say("The archive has lost files, so its end needs a new full backup.");
     const verdict = judge(catalog, own, this.#scrubber.warnings, this.#options);
     const { choose, warning } = this.#inspection?.verdict ?? {};
-    if (verdict.choose && verdict.choose !== choose)
-      say(`A restore without options would not give this cluster. If it should, run: ${verdict.choose}`);
+    if (verdict.choose && verdict.choose !== choose) say(chooseAdvice(verdict.choose));
     if (verdict.warning && verdict.warning !== warning) say(verdict.warning);
     const directories = catalog.names.filter((name) => LOG_DIRECTORY.test(name)).length;
     const pauseMs = Math.min(retentionMs / 4, Math.max(INSPECT_MS.least, directories * INSPECT_MS.perDirectory));

@@ -1,4 +1,5 @@
 // The archive lists a file of the archiver's own timeline, but does not deliver it.
+import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it, vi } from "vitest";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
 import { readFactsOnly } from "../../../src/backup/files/backup-reader.ts";
@@ -62,6 +63,51 @@ it("stores only one backup while nothing is readable, goes on with the log, and 
   expect((await readArchive(site.store, {})).state.revision).toBe(4);
   expect(await work()).toBe(0);
   expect(await site.backups()).toHaveLength(2);
+});
+
+it("only warns of an older unreadable file, and still finds corruption in the newest segment", async () => {
+  const { site, names, write, failReads, work } = await archived();
+  const broken = names.find((name) => name.endsWith(".backup")) ?? "";
+  failReads((name, isHeader) => name === broken && !isHeader);
+  await work();
+  await write();
+  const newest = site.store.locate((await namesIn(site.store)).findLast((name) => name.endsWith(".segment")) ?? "");
+  expect(await work()).toBe(0);
+  expect(site.own.service.status().archive).toMatchObject({ warning: expect.stringContaining(broken) });
+
+  writeFileSync(
+    newest,
+    readFileSync(newest).map((byte, at, all) => (at === all.length - 1 ? byte ^ 1 : byte)),
+  );
+  await work();
+  expect(await site.backups()).toHaveLength(3);
+  expect((await readArchive(site.store, {})).state.revision).toBe(4);
+});
+
+it.each([".backup", ""])(
+  "takes only one more backup while no file *%s is readable behind its header",
+  async (suffix) => {
+    const { site, write, failReads, work } = await archived();
+    failReads((name, isHeader) => name.endsWith(suffix) && !isHeader);
+    await work();
+    for (let pass = 0; pass < 4; pass++) {
+      await write();
+      expect(await work()).toBeGreaterThan(0);
+      expect(await site.backups()).toHaveLength(2);
+    }
+    failReads(() => false);
+    expect(await work()).toBe(0);
+  },
+);
+
+it("takes another backup if the new one was readable, and later is not", async () => {
+  const { site, failReads, work } = await archived();
+  for (const backups of [2, 3]) {
+    const broken = (await namesIn(site.store)).filter((name) => name.endsWith(".backup"));
+    failReads((name, isHeader) => broken.includes(name) && !isHeader);
+    await work();
+    expect([await work(), (await site.backups()).length]).toEqual([0, backups]);
+  }
 });
 
 it("takes no new backup because a single read has failed", async () => {
