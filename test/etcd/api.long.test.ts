@@ -123,6 +123,21 @@ describe("watches", () => {
     expect(fragments.map(({ events }) => events.length)).toEqual([2, 2, 1]);
   });
 
+  test("no response joins two large revisions, or splits one", async () => {
+    const revisions: number[] = [];
+    const success = Array.from({ length: 12 }, (_, index) => ({
+      request_put: { key: bytes(`several/${index}`), value: Buffer.alloc(100 * 1024) },
+    }));
+    for (let count = 0; count < 10; count++) revisions.push((await client.call("KV/Txn", { success })).header.revision);
+    const call = await watch({ ...under("several"), start_revision: revisions[0] });
+    for (const [index, revision] of revisions.entries()) {
+      const { header, events } = await call.next();
+      expect(events.map(({ kv }: Reply) => kv.mod_revision)).toEqual(success.map(() => revision));
+      expect(header.revision).toBeGreaterThanOrEqual(revision);
+      expect(header.revision).toBeLessThan(revisions[index + 1] ?? Infinity);
+    }
+  });
+
   test("a client that reads late misses nothing, even after it has closed its side", async () => {
     const call = await watch(under("late"));
     call.halfClose();

@@ -64,6 +64,8 @@ interface Group extends KeyRange {
   changes: Change[];
   bytes: number;
   from: HistoryPosition;
+  /** The revision within which the last batch ended, or a watcher joined. 0 if that was between two revisions. */
+  split: number;
 }
 
 /** A batch of this size is sent before another revision is added. */
@@ -193,12 +195,14 @@ export class Scan {
     if (group.changes.length > 0) return void (this.#sending = this.#send([group]));
     this.#waiting.delete(watcher);
     group.watchers.add(watcher);
+    group.split = this.#skip > 0 ? this.#revision : 0;
     watcher.scan = this;
     watcher.group = group;
   }
 
   #addGroup({ name, start, end, only }: Pick<Group, "name" | "start" | "end" | "only">): Group {
-    const group = { name, start, end, only, watchers: new Set<Watcher>(), changes: [], bytes: 0, from: this.position };
+    const watchers = new Set<Watcher>();
+    const group = { name, start, end, only, watchers, changes: [], bytes: 0, from: this.position, split: 0 };
     this.#groups.set(name, group);
     this.#index.add(group);
     return group;
@@ -259,6 +263,7 @@ export class Scan {
       }
       group.changes = [];
       group.bytes = 0;
+      group.split = this.#skip > 0 ? this.#revision : 0;
       this.#unsent.delete(group);
     }
   }
@@ -278,10 +283,14 @@ function wants({ only }: Group, { record, previous }: Change): boolean {
   return only === undefined || (only === "puts") === (record !== null);
 }
 
-/** Whether the group's batch must be sent before this change is added. */
+/**
+ * Whether the group's batch must be sent before this change is added. The end of a split revision shares its batch with
+ * no later revision, because the etcd port joins all batches of a revision into one response.
+ */
 function isFull(group: Group, change: Change): boolean {
-  if (group.bytes < FULL_BYTES.value || !wants(group, change)) return false;
-  return group.bytes >= SPLIT_BYTES.value || group.changes.at(-1)?.revision !== change.revision;
+  const last = group.changes.at(-1)?.revision;
+  if ((group.bytes < FULL_BYTES.value && last !== group.split) || !wants(group, change)) return false;
+  return group.bytes >= SPLIT_BYTES.value || last !== change.revision;
 }
 
 /**

@@ -122,6 +122,28 @@ describe("a watch", () => {
     expect(other.received).toHaveLength(9001 - skip);
   });
 
+  test.each([
+    ["is split by its size", "v".repeat(400_000), 0],
+    ["began before the watch", "v", 1],
+  ])("gets the end of a revision that %s without a later revision", (_why, value, skip) => {
+    const bench = new Bench();
+    bench.history.write(many(2), value);
+    bench.history.write(many(4), value);
+    bench.history.write(["a/later"]);
+    const reader = bench.watch(prefix("a/"), 3, skip);
+    bench.settle();
+    const revisions = reader.batches.map(({ changes }) => [...new Set(changes.map(({ revision }) => revision))]);
+    expect(revisions.slice(-2)).toEqual([[3], [4]]);
+  });
+
+  test("gets small revisions in one batch, even if each begins with a key outside its range", () => {
+    const bench = new Bench();
+    for (const key of many(3)) bench.history.write(["b", key]);
+    const reader = bench.watch(prefix("a/"), 2);
+    bench.settle();
+    expect(reader.batches).toHaveLength(1);
+  });
+
   test("can leave out puts or deletes", () => {
     const bench = new Bench();
     const puts = bench.watch(ALL_KEYS, 2, 0, "puts");
