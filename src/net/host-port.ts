@@ -29,9 +29,12 @@ export function formatHostPort({ host, port }: HostPort): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** Parses the address that a process listens on. Throws `SYNOD_ERR_BAD_REQUEST` unless `text` is host:port. */
+/**
+ * Parses the address that a process listens on. `localhost` means 127.0.0.1, because Node.js might bind only `::1`.
+ * Throws `SYNOD_ERR_BAD_REQUEST` unless `text` is host:port.
+ */
 export function parseListen(text: string): HostPort {
-  const address = parseHostPort(text);
+  const address = parseHostPort(text.replace(/^localhost:/, "127.0.0.1:"));
   if (address === null)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on "${text}": it is not host:port.`);
   return address;

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
-import { isDialable, parseListen } from "../../net/host-port.ts";
+import { formatHostPort, isDialable, parseListen } from "../../net/host-port.ts";
 import { allMembers, type Configuration, isMember } from "../../paxos/configuration.ts";
 import { isMemberName, type MemberId } from "../../paxos/ids.ts";
 
@@ -46,8 +46,7 @@ export function ownEntry(peers: readonly Peer[], name: string): Peer {
  */
 export function defaultListen({ address }: Peer): string {
   const { host, port } = parseListen(address);
-  if (isIP(host) !== 0) return address;
-  return host === "localhost" ? `127.0.0.1:${port}` : `[::]:${port}`;
+  return formatHostPort({ host: isIP(host) === 0 ? "::" : host, port });
 }
 
 /**

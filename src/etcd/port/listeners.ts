@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { parseHostPort } from "../../net/host-port.ts";
+import { parseHostPort, parseListen } from "../../net/host-port.ts";
 import { nameOf, type ListenAddress } from "../../net/listen.ts";
 
 /**
@@ -25,15 +25,6 @@ export interface Listener {
   readonly tls: "never" | "always" | "optional" | "ifConfigured";
   readonly serves: "all" | "grpc" | "http" | "metrics";
 }
-
-/**
- * The address that etcd binds for each special host in a listen URL. Left to itself, Node might bind `localhost` to
- * IPv6, and `0.0.0.0` to IPv4 only.
- */
-const HOSTS_IN_URLS = new Map([
-  ["localhost", "127.0.0.1"],
-  ["0.0.0.0", "::"],
-]);
 
 export function splitList(text = ""): string[] {
   return text.split(",").flatMap((entry) => entry.trim() || []);
@@ -64,11 +55,11 @@ function parseListener(text: string): Omit<Listener, "serves"> {
   const [, scheme, secure, rest = text] = /^(http|unix)(s?):\/\/(.+)$/.exec(text) ?? [];
   const tls = secure === "s" ? "always" : "never";
   if (scheme === "unix") return { address: { path: rest }, tls };
-  const address = parseHostPort(scheme === undefined ? rest : rest.replace(/^:/, "[::]:"));
-  if (address === null) {
+  // As in etcd, a URL with 0.0.0.0 or without a host includes IPv6.
+  const hostPort = scheme === undefined ? rest : rest.replace(/^(0\.0\.0\.0)?:/, "[::]:");
+  if (parseHostPort(hostPort) === null) {
     const forms = "HOST:PORT, http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH";
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on "${text}": it is not ${forms}.`);
   }
-  if (scheme === undefined) return { address, tls: "ifConfigured" };
-  return { address: { ...address, host: HOSTS_IN_URLS.get(address.host) ?? address.host }, tls };
+  return { address: parseListen(hostPort), tls: scheme === undefined ? "ifConfigured" : tls };
 }

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { listenersOf } from "../../../src/etcd/port/listeners.ts";
 import { readSettings } from "../../../src/server/process/settings.ts";
 
 it.each([
@@ -26,4 +27,12 @@ it.each([
 ])("a member that is listed at %s listens on %s", async (listed, host) => {
   const { address } = await readSettings({ name: "b", peers: `b=${listed}:7400, a=other:1` });
   expect(address).toEqual({ host, port: 7400 });
+});
+
+it("localhost means 127.0.0.1 on every port of a member, even where the name resolves to ::1 first", async () => {
+  const { address } = await readSettings({ name: "a", listen: "localhost:1" });
+  const etcd = listenersOf({ etcdListen: "localhost:2,http://localhost:3", etcdListenMetrics: "http://localhost:4" });
+  expect([address, ...etcd.map((listener) => listener.address)]).toEqual(
+    [1, 2, 3, 4].map((port) => ({ host: "127.0.0.1", port })),
+  );
 });
