@@ -65,7 +65,9 @@ export interface Archiving {
  */
 export function chooseAdvice(command: string): string {
   const cause = "The archive holds another timeline, so a restore without options would not give this cluster's state.";
-  return `${cause} Only if restores should give this cluster, and it is no drill, run: ${command}`;
+  const restore =
+    'If data is missing here, restore that timeline: see "Everything lost" in docs/how-to/when-things-go-wrong.md.';
+  return `${cause} ${restore} Only if restores should give this cluster, and it is no drill, run: ${command}`;
 }
 
 export function writeEntry(writer: ByteWriter, { slot, revision, checksum, value }: LogEntry): void {

@@ -30,7 +30,9 @@ it("judges each archive by its own reports, and dates a write by its timestamp",
     await report({ name: "a3", choose });
     await report({ name: "a4", warning: "A file is corrupt." });
     const { output } = await synod(["status", "--endpoint", url]);
-    expect(output).toMatch(new RegExp(`archive a3 .*\n.*run: ${choose}\n\nThe archive a4 .*\n.*A file is corrupt`));
+    expect(output).toMatch(
+      new RegExp(`archive a3 .*\n.*"Everything lost".*run: ${choose}\n\nThe archive a4 .*\n.*A file is corrupt`),
+    );
     const sentMs = Date.now();
     const { leaderMs } = (await report({ name: "a0", askTime: true })) as { leaderMs: number };
     expect(leaderMs).toBeGreaterThanOrEqual(sentMs);
