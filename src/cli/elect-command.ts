@@ -51,7 +51,7 @@ export function electCommand(): Command {
     .action((name: string, command: readonly string[], flags: ElectFlags, self: Command) => {
       if (command.length === 0 && flags.listen === undefined)
         self.error("error: give a command to run, or an address with --listen");
-      return runContest(flags.endpoint, (contest) => campaign(contest, name, command, flags));
+      return runContest(flags.endpoint, `the lock ${name}`, (contest) => campaign(contest, name, command, flags));
     });
 }
 

@@ -65,9 +65,10 @@ export interface Contest {
   readonly stop: AbortSignal;
 }
 
-/** Runs `work` with a client, and exits with the code that `work` returns. */
+/** Runs `work` with a client, and exits with the code that `work` returns. `what` names what it holds: "the lock a". */
 export async function runContest(
   endpoint: string | undefined,
+  what: string,
   work: (contest: Contest) => Promise<number>,
 ): Promise<void> {
   const stop = new AbortController();
@@ -90,6 +91,9 @@ export async function runContest(
   } finally {
     forget();
     if (scope !== undefined) await closeScope(scope);
+    const lease = scope?.coordination.unrevoked;
+    const expiry = lease && `It expires at the latest about ${lease.ttlMs / 1_000} s after the cluster is back.`;
+    if (expiry) process.stderr.write(`synod: ${what} was not released: the cluster did not confirm it. ${expiry}\n`);
   }
 }
 

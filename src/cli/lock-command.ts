@@ -47,7 +47,7 @@ export function lockCommand(): Command {
     .addHelpText("after", HELP + LOCK_EXIT_HELP)
     .hook("preAction", requireSeparator)
     .action((name: string, command: readonly string[], flags: LockFlags) =>
-      runContest(flags.endpoint, (contest) => runLocked(contest, name, command, flags)),
+      runContest(flags.endpoint, `the lock ${name}`, (contest) => runLocked(contest, name, command, flags)),
     );
 }
 

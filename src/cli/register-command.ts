@@ -32,7 +32,7 @@ export function registerCommand(): Command {
     .addHelpText("after", EXAMPLE + COMMAND_EXIT_HELP)
     .hook("preAction", requireSeparator)
     .action((key: string, value: string, command: readonly string[], flags: RegisterFlags) =>
-      runContest(flags.endpoint, (contest) => register(contest, { key, value, command }, flags)),
+      runContest(flags.endpoint, `the key ${key}`, (contest) => register(contest, { key, value, command }, flags)),
     );
 }
 

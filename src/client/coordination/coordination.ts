@@ -40,12 +40,17 @@ export class Coordination {
       pauses: new PauseDetector(clock),
       leases: new Map(),
       joins: new ConcurrencyLimiter(CONCURRENT_JOINS),
+      unrevoked: null,
     };
   }
 
   /** The leases that are being renewed. */
   get leases(): readonly KeptLease[] {
     return [...this.#context.leases.values()];
+  }
+
+  get unrevoked(): KeptLease | null {
+    return this.#context.unrevoked;
   }
 
   keptLease(id: LeaseId): KeptLease {

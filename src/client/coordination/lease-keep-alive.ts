@@ -49,6 +49,8 @@ export interface LeaseContext {
   readonly leases: Map<LeaseId, KeptLease>;
   /** Limits how many contenders join the queues of their locks at once. */
   readonly joins: ConcurrencyLimiter;
+  /** The last lease that was ended before it was lost, until the cluster confirms that it is gone. */
+  unrevoked: KeptLease | null;
 }
 
 /** When a request was sent: the monotonic time, and the number of pauses before it. */
@@ -192,6 +194,7 @@ export class KeptLease {
 
   /** Stops the renewals, and revokes the lease once. That deletes its keys. */
   async end(): Promise<void> {
+    if (!this.#over) this.#context.unrevoked = this;
     this.#stop();
     await (this.#revoked ??= this.revoke());
   }
@@ -205,7 +208,12 @@ export class KeptLease {
     const { client, clock } = this.#context;
     const endMs = clock.nowMs() + this.ttlMs;
     // A revocation is safe to repeat, because lease ids are random, so no later lease will have this one.
-    const send = (options: StepOptions) => client.revokeLease(this.id, { ...options, isIdempotent: true });
+    const send = async (options: StepOptions): Promise<void> => {
+      await client.revokeLease(this.id, { ...options, isIdempotent: true }).catch((error: SynodError) => {
+        if (error.code !== "SYNOD_ERR_NO_SUCH_LEASE") throw error;
+      });
+      if (this.#context.unrevoked === this) this.#context.unrevoked = null;
+    };
     await send({ timeoutMs: END_TIMEOUT_MS }).catch((error: unknown) => {
       const timeoutMs = Math.ceil(endMs - clock.nowMs());
       if (mayPass(error) && timeoutMs > 0)
