@@ -1,9 +1,12 @@
 // Some commands start Node.js a second time, so this file imports only what it needs to decide that.
+import { ignoreHangupUnderNohup } from "../base/system/nohup.ts";
 import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signals.ts";
 
 /** Besides a member, these commands collect garbage or lock a data directory, so they need `NODE_FLAGS`. */
 const NEEDS_FLAGS = /^(backup|import|recover|fork|dev|kv revert) /;
+/** These commands stop with their terminal even under `nohup`. */
+const INTERACTIVE = /^(dev|chaos|view) /;
 
 /** The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. */
 function commandWords(args: readonly string[]): string[] {
@@ -16,13 +19,15 @@ async function main(): Promise<void> {
   if (process.argv.slice(2).join(" ") === "etcd --version")
     return (await import("../etcd/command/print-version.ts")).printVersion();
   const isMember = ["node", "etcd"].includes(process.argv[2] ?? "");
-  const needsFlags = isMember || NEEDS_FLAGS.test(`${commandWords(process.argv.slice(2)).join(" ")} `);
+  const command = `${commandWords(process.argv.slice(2)).join(" ")} `;
+  const needsFlags = isMember || NEEDS_FLAGS.test(command);
   // Restart Node.js only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
   if (needsFlags && hasReadableArguments(process.argv)) {
     const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
     if (isMember) sizeHeap();
     else restartWith();
   }
+  if (!INTERACTIVE.test(command)) ignoreHangupUnderNohup();
   endOnSignalsAsProcess1();
   await (await import("./run-program.ts")).runProgram();
 }

@@ -3,9 +3,11 @@ import { reportFailure } from "./exit-codes.ts";
 
 /**
  * Exits if the output cannot be written, for example to a full disk. The process keeps running if the output is closed:
- * with `synod … | head` that happens early, and the command must still finish.
+ * with `synod … | head` that happens early, and the command must still finish. Errors of standard error are ignored,
+ * because a lost notice must not end a command such as `synod lock`.
  */
 export function endWhenOutputFails(): void {
+  process.stderr.on("error", () => {});
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") return;
     process.exit(reportFailure(new SynodError("SYNOD_ERR_DISK", `Cannot write the output: ${error.message}.`)));

@@ -1,5 +1,5 @@
 // The child process of `checkInChild`. It exits with its parent. It ignores stop signals to their process group,
-// because a stopping archiver may still need this check.
+// because an archiver that is stopping, or runs under `nohup`, may still need this check.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { SILENT } from "../../base/text/progress.ts";
 import { checkBackup } from "../restore/save-and-check.ts";
@@ -8,7 +8,7 @@ import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts"
 import { availableBytes } from "../../server/process/process-memory.ts";
 
 process.on("disconnect", () => process.exit(1));
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => {});
 if (!process.connected) process.exit(1);
 
 collectUnderPressure(Math.max(ARCHIVER_BYTES, availableBytes() - ARCHIVER_BYTES));

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { closeSync, constants, openSync } from "node:fs";
+import { hasControllingTerminal, isIgnored } from "../../base/system/nohup.ts";
 import { statOf } from "./process-stat.ts";
 
 /**
@@ -46,15 +46,11 @@ find_processes() {
 export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
 
 /**
- * The terminal to share with a command. Null if there is none. Also null without the tools to find the command's
- * processes, because the command could then outlive its lock.
+ * The terminal to share with a command. Null if there is none, and under `nohup`, where the command must outlive it.
+ * Also null without the tools to find the command's processes, because the command could then outlive its lock.
  */
 export function findTerminal(): Terminal | null {
-  try {
-    closeSync(openSync("/dev/tty", constants.O_RDONLY | constants.O_NONBLOCK));
-  } catch {
-    return null;
-  }
+  if (isIgnored("SIGHUP") || !hasControllingTerminal()) return null;
   const terminal = { runId: randomUUID(), session: String(statOf("self")?.session ?? "") };
   return findProcesses(terminal, process.pid, [])?.includes(process.pid) === true ? terminal : null;
 }

@@ -48,7 +48,7 @@ export interface MemberOptions {
   readonly onDiverged?: (error: SynodError, staysOut: boolean) => void;
   /** How long to wait for the data directory while another process holds it, in seconds. Default 0. */
   readonly waitForDirectory?: number;
-  /** Cancels a start that waits for the data directory, or that replays the WAL. */
+  /** Cancels a start that waits for the data directory, or replays the WAL. A reason such as "SIGTERM" is logged. */
   readonly signal?: AbortSignal;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;

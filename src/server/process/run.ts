@@ -1,5 +1,6 @@
 import { write } from "node:fs";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { isIgnored } from "../../base/system/nohup.ts";
 
 /** How long `killProcess` allows for its last line. It cannot await that write, because the write may hang. */
 const KILL_DELAY_MS = 100;
@@ -38,7 +39,8 @@ export interface NodeProcessOptions {
 
 /**
  * Runs one node in this process: starts it, prints the line with its URL that the process manager waits for, and stops
- * it on SIGTERM, SIGINT or SIGHUP. Those signals also abort the signal given to `start`.
+ * it on SIGTERM, SIGINT or SIGHUP. Those signals also abort the signal given to `start`, with their name as the
+ * reason.
  *
  * Exit codes: 0 stopped, 1 could not start, 74 and 75 must be started again. A node that does not stop in time is
  * killed.
@@ -49,9 +51,9 @@ export async function runNodeProcess(
 ): Promise<void> {
   const stopping = new AbortController();
   const started = start(stopping.signal);
-  const stopWith = (exitCode: number): void => {
+  const stopWith = (exitCode: number, signal?: NodeJS.Signals): void => {
     if (stopping.signal.aborted) return;
-    stopping.abort();
+    stopping.abort(signal);
     // Stop the node once it has started. Ignore a failed start here, because the `catch` below handles it.
     void started.then(
       (node) => exitAfter(node, exitCode),
@@ -59,7 +61,8 @@ export async function runNodeProcess(
     );
   };
   const stop = (): void => stopWith(0);
-  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, stop);
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const)
+    if (!isIgnored(signal)) process.on(signal, () => stopWith(0, signal));
   ignoreBrokenOutput();
   if (options.stopWithParent) {
     process.stdin.on("end", stop).on("error", stop).resume();

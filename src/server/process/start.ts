@@ -53,6 +53,7 @@ import { loadNote, type RestoreNote } from "../../engine/storage/directory/resto
 import type { HelloFrame } from "../../engine/transport/hello.ts";
 import type { MemberOptions } from "./node-options.ts";
 import type { AttachedPlugin, DirectoryParts, Plugin, PluginHost } from "./plugin.ts";
+import { onAbort } from "../../base/time/abort-signals.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
@@ -87,6 +88,8 @@ export async function startMember<S extends MemberService>(
 ): Promise<RunningMember<S>> {
   const output = new LogOutput(options.logOutput);
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
+  const { signal } = options;
+  if (signal) onAbort(signal, () => typeof signal.reason === "string" && log.info(`received ${signal.reason}`));
   const settings = await readSettings(options);
   for (const source of [options, plugin, settings]) for (const warning of source?.warnings ?? []) log.warn(warning);
   await tryPorts([settings.address, ...settings.moreAddresses, ...(plugin?.addresses ?? [])], options.data);

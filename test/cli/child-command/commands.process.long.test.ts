@@ -2,7 +2,6 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../../../src/cli/program.ts";
-import { findTerminal } from "../../../src/cli/child-command/terminal.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { findOldNode, Program } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";
@@ -54,9 +53,7 @@ describe.each(NODES)("started by %s", (node) => {
     const added = arrived.filter(
       (variable) => !variables.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
     );
-    expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(
-      findTerminal() === null ? adds : [...adds, "SYNOD_RUN_ID"],
-    );
+    expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(adds);
   });
 
   it.each(RUNNERS)("synod $name passes on signals, and opens no debugger", async ({ name, args }) => {
@@ -65,8 +62,7 @@ describe.each(NODES)("started by %s", (node) => {
     const script = `sleep 600 & trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' QUIT
       echo ready; while kill -0 $!; do wait; done`;
     const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
-    // On the terminal that runs this test, synod would take SIGQUIT for a key press.
-    const program = new Program(command, {}, process.cwd(), { detached: true });
+    const program = new Program(command);
     onTestFinished(() => void program.child.kill());
     await program.says(/ready/);
     program.child.kill("SIGUSR1");
