@@ -9,6 +9,7 @@ import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, COMMAND_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";
 import { healthCheck } from "./child-command/health-check.ts";
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
+import { printNotice } from "./output.ts";
 import { requireSeparator } from "./double-dash.ts";
 import { serveStatus } from "./child-command/status-server.ts";
 import { toMs } from "../base/time/clock.ts";
@@ -74,11 +75,11 @@ async function campaign(
   let outcome = null as Outcome;
   const lead: Work<string, void> = async (lock, { ended }) => {
     leadership = lock;
-    process.stderr.write(`synod: this process leads ${name} with the token ${lock.token}.\n`);
+    printNotice(`synod: this process leads ${name} with the token ${lock.token}.\n`);
     if (command.length === 0) await untilAborted(ended);
     else outcome = await runWhileHeld(lock, command);
     if (outcome !== null) over.abort();
-    else if (lock.lost.aborted) process.stderr.write(`synod: this process no longer leads ${name}.\n`);
+    else if (lock.lost.aborted) printNotice(`synod: this process no longer leads ${name}.\n`);
   };
   const options = { value, ttlMs: toMs(ttl), signal: over.signal, ...renewWhile };
   await whileLeading(scope, name, lead, options).finally(closeStatus);
@@ -110,7 +111,7 @@ async function serveElection(
     const { key, token, remainingMs } = leadership;
     return { name, leads: true, remainingMs: Math.floor(remainingMs), leader: { value, key, token } };
   });
-  process.stderr.write(`synod: GET ${server.url}/ shows the leader of ${name}.\n`);
+  printNotice(`synod: GET ${server.url}/ shows the leader of ${name}.\n`);
   const follow = async (): Promise<void> => {
     for await (const next of coordination.watchLeader(name, closed.signal)) leader = next;
   };

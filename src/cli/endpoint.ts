@@ -58,11 +58,11 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
  * Returns a printer for errors that the client retries. It prints each error code only once, but every error about
  * reaching a different cluster.
  */
-export function reportOnce(): (error: SynodError) => void {
+export function reportOnce(print = (line: string): unknown => process.stderr.write(line)): (error: SynodError) => void {
   const reported = new Set<string>();
   return ({ code, message, details }) => {
-    if (details?.["cluster"] !== undefined) return void process.stderr.write(`synod: ${code}: ${message}\n`);
-    if (!reported.has(code)) process.stderr.write(`synod: still trying. ${code}: ${message}\n`);
+    if (details?.["cluster"] !== undefined) return void print(`synod: ${code}: ${message}\n`);
+    if (!reported.has(code)) print(`synod: still trying. ${code}: ${message}\n`);
     reported.add(code);
   };
 }

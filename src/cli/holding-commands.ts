@@ -4,6 +4,7 @@ import { closeScope, rootScope, type Scope } from "../client/scope.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { clientEndpoints, reportOnce } from "./endpoint.ts";
 import { reportFailure } from "./exit-codes.ts";
+import { printNotice } from "./output.ts";
 import { addVariable } from "./child-command/environment.ts";
 import { exitCodeOf, onStopSignal, type StopSignal } from "./child-command/signals.ts";
 import { parsePeriod } from "./value-parsers.ts";
@@ -78,11 +79,11 @@ export async function runContest(
   if (endpoint !== undefined) addVariable("SYNOD_ENDPOINT", endpoint);
   try {
     scope = rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) }));
-    const onRetry = reportOnce();
+    const onRetry = reportOnce(printNotice);
     scope.raw.calls.events.on("warning", (warning) => {
       // During shutdown, hide the warning that work is still running. Its advice applies only to the client library.
       if (warning.code === "SYNOD_ERR_STILL_RUNNING" && stop.signal.aborted) return;
-      if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
+      if (NEWS.has(warning.code)) printNotice(`synod: ${warning.code}: ${warning.message}\n`);
       else onRetry(warning);
     });
     process.exitCode = await work({ scope, stop: stop.signal });
@@ -93,7 +94,8 @@ export async function runContest(
     if (scope !== undefined) await closeScope(scope);
     const lease = scope?.coordination.unrevoked;
     const expiry = lease && `It expires at the latest about ${lease.ttlMs / 1_000} s after the cluster is back.`;
-    if (expiry) process.stderr.write(`synod: ${what} was not released: the cluster did not confirm it. ${expiry}\n`);
+    if (expiry)
+      printNotice(`synod: the lease for ${what} was not released: the cluster did not confirm it. ${expiry}\n`);
   }
 }
 

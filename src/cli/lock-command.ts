@@ -9,6 +9,7 @@ import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest, ttlOptio
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { printable } from "../base/text/printable.ts";
 import { toMs } from "../base/time/clock.ts";
+import { printNotice } from "./output.ts";
 import { requireSeparator } from "./double-dash.ts";
 import { parsePeriod, parseSeconds } from "./value-parsers.ts";
 
@@ -71,12 +72,12 @@ async function runLocked(
   } catch (error) {
     const code = error instanceof SynodError ? error.code : null;
     if (code === "SYNOD_ERR_LOCK_HELD") {
-      process.stderr.write(`synod: another process holds the lock ${name}.\n`);
+      printNotice(`synod: another process holds the lock ${name}.\n`);
       return wait === false ? EXIT.held : EXIT.timedOut;
     }
     if (code !== "SYNOD_ERR_LOCK_LOST") throw error;
   }
-  if (outcome === null) process.stderr.write(`synod: the lock ${name} was lost, so the command was stopped.\n`);
+  if (outcome === null) printNotice(`synod: the lock ${name} was lost, so the command was stopped.\n`);
   return outcome ?? EXIT.lost;
 }
 
@@ -91,7 +92,7 @@ async function runOnce(
   const last = await record.read();
   if (last?.outcome === "success" && at - last.savedAt < lengthMs) {
     const earlier = printable(`on ${last.by} at ${new Date(last.savedAt).toISOString()}`);
-    process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
+    printNotice(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
     return 0;
   }
   let code = null as Outcome;
@@ -104,9 +105,7 @@ async function runOnce(
   } catch (error) {
     if (code === null) throw error;
     await record.saveLate(AbortSignal.timeout(RECORD_MS)).catch(() => {
-      process.stderr.write(
-        `synod: the end of the command could not be recorded, so it may run again. ${String(error)}\n`,
-      );
+      printNotice(`synod: the end of the command could not be recorded, so it may run again. ${String(error)}\n`);
     });
   }
   return code;

@@ -1,5 +1,14 @@
 import { SynodError } from "../base/errors/synod-error.ts";
+import { LogOutput } from "../server/process/log-output.ts";
 import { reportFailure } from "./exit-codes.ts";
+
+const notices = new LogOutput({ fd: 2 });
+
+/** Writes to standard error in the background. On a full pipe, `process.stderr` can block the renewals of a lease. */
+export function printNotice(line: string): void {
+  notices.write(line);
+  void notices.flush(0);
+}
 
 /**
  * Exits if the output cannot be written, for example to a full disk. The process keeps running if the output is closed:

@@ -29,11 +29,9 @@ export function formatHostPort({ host, port }: HostPort): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/**
- * Parses the address that a process listens on. `localhost` means 127.0.0.1, because Node.js might bind only `::1`.
- * Throws `SYNOD_ERR_BAD_REQUEST` unless `text` is host:port.
- */
+/** Parses the address that a process listens on. Throws `SYNOD_ERR_BAD_REQUEST` unless `text` is host:port. */
 export function parseListen(text: string): HostPort {
+  // Given the name localhost, Node.js might bind only ::1, which clients such as etcdctl do not try.
   const address = parseHostPort(text.replace(/^localhost:/, "127.0.0.1:"));
   if (address === null)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on "${text}": it is not host:port.`);

@@ -1,20 +1,19 @@
 import { closeSync, constants, openSync } from "node:fs";
 import { isatty } from "node:tty";
 
-let isUnderNohup = false;
+const ignore = (): void => {};
 
 /**
  * Ignores SIGHUP if the process has a controlling terminal, but none of its standard streams is a terminal. That is how
  * `nohup` starts a program. `nohup` ignores SIGHUP too, but Node.js resets that at its start.
  */
 export function ignoreHangupUnderNohup(): void {
-  isUnderNohup = ![0, 1, 2].some((fd) => isatty(fd)) && hasControllingTerminal();
-  if (isUnderNohup) process.on("SIGHUP", () => {});
+  if (![0, 1, 2].some((fd) => isatty(fd)) && hasControllingTerminal()) process.on("SIGHUP", ignore);
 }
 
 /** Whether `ignoreHangupUnderNohup` has ignored this signal, so that no other listener may act on it. */
 export function isIgnored(signal: NodeJS.Signals): boolean {
-  return signal === "SIGHUP" && isUnderNohup;
+  return process.listeners(signal).includes(ignore);
 }
 
 export function hasControllingTerminal(): boolean {

@@ -1,3 +1,4 @@
+import { printNotice } from "../output.ts";
 import { fetchWithoutCredentials } from "../../security/credentials/authenticated-fetch.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
@@ -9,8 +10,8 @@ export function healthCheck(url: string, ttlMs: number): () => Promise<boolean> 
   let wasHealthy = true;
   return async () => {
     const reason = await problemOf(url, Math.ceil(ttlMs * TIMEOUT));
-    if (reason === null && !wasHealthy) process.stderr.write(`synod: ${url} is healthy again.\n`);
-    if (reason !== null && wasHealthy) process.stderr.write(`synod: ${url} is not healthy: ${reason}.\n`);
+    if (reason === null && !wasHealthy) printNotice(`synod: ${url} is healthy again.\n`);
+    if (reason !== null && wasHealthy) printNotice(`synod: ${url} is not healthy: ${reason}.\n`);
     wasHealthy = reason === null;
     return wasHealthy;
   };

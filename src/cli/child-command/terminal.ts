@@ -50,7 +50,8 @@ export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
  * Also null without the tools to find the command's processes, because the command could then outlive its lock.
  */
 export function findTerminal(): Terminal | null {
-  if (isIgnored("SIGHUP") || !hasControllingTerminal()) return null;
+  // Stay in the session of an outer synod, which would otherwise not find the command's orphans.
+  if ((isIgnored("SIGHUP") && !process.env["SYNOD_RUN_ID"]) || !hasControllingTerminal()) return null;
   const terminal = { runId: randomUUID(), session: String(statOf("self")?.session ?? "") };
   return findProcesses(terminal, process.pid, [])?.includes(process.pid) === true ? terminal : null;
 }

@@ -39,8 +39,7 @@ export interface NodeProcessOptions {
 
 /**
  * Runs one node in this process: starts it, prints the line with its URL that the process manager waits for, and stops
- * it on SIGTERM, SIGINT or SIGHUP. Those signals also abort the signal given to `start`, with their name as the
- * reason.
+ * it on SIGTERM, SIGINT or SIGHUP. Those also abort the signal given to `start`, with their name as the reason.
  *
  * Exit codes: 0 stopped, 1 could not start, 74 and 75 must be started again. A node that does not stop in time is
  * killed.
@@ -63,7 +62,8 @@ export async function runNodeProcess(
   const stop = (): void => stopWith(0);
   for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const)
     if (!isIgnored(signal)) process.on(signal, () => stopWith(0, signal));
-  ignoreBrokenOutput();
+  // A closed stdout or stderr must not kill the process, especially not before it has shut down gracefully.
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   if (options.stopWithParent) {
     process.stdin.on("end", stop).on("error", stop).resume();
   }
@@ -106,12 +106,6 @@ async function exitAfter(node: RunningNode, exitCode: number): Promise<void> {
 function killProcess(why: string): void {
   write(2, `${why}\n`, () => {});
   setTimeout(() => process.kill(process.pid, "SIGKILL"), KILL_DELAY_MS);
-}
-
-/** A closed stdout or stderr must not kill the process, especially not before it has shut down gracefully. */
-function ignoreBrokenOutput(): void {
-  process.stdout.on("error", () => {});
-  process.stderr.on("error", () => {});
 }
 
 /** The line that a node process prints when it listens. It is JSON, like the log. */

@@ -50,6 +50,16 @@ describe.runIf(process.platform === "linux")("on a terminal", () => {
     expect(await client.leader("job")).toBeNull();
   });
 
+  it("a loss ends the orphans of an inner synod lock, although none of its streams is a terminal", async () => {
+    const orphan = `(sh -c "trap \\"\\" TERM; echo job \\$\\$; exec sleep 600" &); sleep 600`;
+    const inner = `"$NODE" "$MAIN" lock --ttl 300 inner -- sh -c '${orphan}' < /dev/null 2>&1 | cat`;
+    const { terminal, url } = await onTerminal("lock job", inner);
+    await using client = new SynodClient({ endpoints: [url] });
+    await terminal.says(/job \d+\s/);
+    await client.delete({ prefix: "job/" }, { ownKeys: true });
+    await expect.poll(() => pidsOf(terminal, "job").filter(isAlive)).toEqual([]);
+  });
+
   it.each(["a loss", "SIGKILL", "SIGSTOP"])("%s ends all processes of the command, and no others", async (fault) => {
     const { terminal, url } = await onTerminal("lock --ttl 5 job", FAMILY);
     await using client = new SynodClient({ endpoints: [url] });
