@@ -65,8 +65,7 @@ export interface Archiving {
  */
 export function chooseAdvice(command: string): string {
   const cause = "The archive holds another timeline, so a restore without options would not give this cluster's state.";
-  const restore =
-    'If data is missing here, restore that timeline: see "Everything lost" in docs/how-to/when-things-go-wrong.md.';
+  const restore = 'If data is missing here, restore it: see "Everything lost" in docs/how-to/when-things-go-wrong.md.';
   return `${cause} ${restore} Only if restores should give this cluster, and it is no drill, run: ${command}`;
 }
 

@@ -5,8 +5,6 @@ import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signa
 
 /** Besides a member, these commands collect garbage or lock a data directory, so they need `NODE_FLAGS`. */
 const NEEDS_FLAGS = /^(backup|import|recover|fork|dev|kv revert) /;
-/** These commands stop with their terminal even under `nohup`. */
-const INTERACTIVE = /^(dev|chaos|view) /;
 
 /** The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. */
 function commandWords(args: readonly string[]): string[] {
@@ -20,14 +18,14 @@ async function main(): Promise<void> {
     return (await import("../etcd/command/print-version.ts")).printVersion();
   const isMember = ["node", "etcd"].includes(process.argv[2] ?? "");
   const command = `${commandWords(process.argv.slice(2)).join(" ")} `;
-  const needsFlags = isMember || NEEDS_FLAGS.test(command);
   // Restart Node.js only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
-  if (needsFlags && hasReadableArguments(process.argv)) {
+  if ((isMember || NEEDS_FLAGS.test(command)) && hasReadableArguments(process.argv)) {
     const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
     if (isMember) sizeHeap();
     else restartWith();
   }
-  if (!INTERACTIVE.test(command)) ignoreHangupUnderNohup();
+  // The interactive commands stop with their terminal even under `nohup`.
+  if (!/^(dev|chaos|view) /.test(command)) ignoreHangupUnderNohup();
   endOnSignalsAsProcess1();
   await (await import("./run-program.ts")).runProgram();
 }

@@ -11,9 +11,8 @@ export function printNotice(line: string): void {
 }
 
 /**
- * Exits if the output cannot be written, for example to a full disk. The process keeps running if the output is closed:
- * with `synod … | head` that happens early, and the command must still finish. Errors of standard error are ignored,
- * because a lost notice must not end a command such as `synod lock`.
+ * Exits if the output cannot be written, for example to a full disk. The command goes on if the output is closed, as
+ * with `synod … | head`, because it must still finish. It also goes on if a notice to standard error is lost.
  */
 export function endWhenOutputFails(): void {
   process.stderr.on("error", () => {});

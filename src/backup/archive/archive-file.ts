@@ -125,11 +125,6 @@ export function isSegment({ kind }: ArchiveFile): boolean {
   return kind === "segment";
 }
 
-/** The files that a restore of a timeline's newest state needs: its newest full backup, and the log after it. */
-export function neededFiles(sorted: readonly ArchiveFile[]): ArchiveFile[] {
-  return sorted.slice(Math.max(0, sorted.findLastIndex(isBackup)));
-}
-
 /** The slot of the earliest state that the file covers. A full backup covers only the state at its own slot. */
 export function firstSlot(file: ArchiveFile): number {
   return isBackup(file) ? file.slot : file.afterSlot;

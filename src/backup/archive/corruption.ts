@@ -1,7 +1,7 @@
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
 import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
-import { type TimelineId, fileName, idOf, isBackup, neededFiles, type ArchiveFile } from "./archive-file.ts";
+import { type TimelineId, fileName, idOf, isBackup, type ArchiveFile } from "./archive-file.ts";
 import { readChecksummed } from "./log-segment.ts";
 
 /** The suffix of the empty file that marks an archived file as corrupt, so that every listing shows the corruption. */
@@ -40,10 +40,13 @@ export async function isIntact(store: BackupStore, file: ArchiveFile): Promise<b
   return fileName(file, (await orCorruption(store, file, store.read(file.name, readDigest))) ?? "") === file.name;
 }
 
+/** The files that a restore of a timeline's newest state needs: its newest full backup, and the log after it. */
+function neededFiles(sorted: readonly ArchiveFile[]): ArchiveFile[] {
+  return sorted.slice(Math.max(0, sorted.findLastIndex(isBackup)));
+}
+
 /** Reads all files again and again, from the newest on, and marks the corrupt ones. */
 export class Scrubber {
-  /** The name of the full backup of the newest state, as of the last time that the scrubber could read it. */
-  readableBackup = "";
   #lastName = "";
   /** The name of the file at which the last step failed. */
   #stuckAt = "";
@@ -56,9 +59,9 @@ export class Scrubber {
     return this.#unreadable === null ? [] : [this.#unreadable.message];
   }
 
-  /** If the scrubber is stuck at one of `files`, reads that file again, and returns the error if it is unreadable. */
-  async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[]): Promise<unknown> {
-    const file = files.find(({ name }) => name === this.#stuckAt);
+  /** Reads `suspect`, or else the needed file at which the scrubber is stuck. Returns the error if it is unreadable. */
+  async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[], suspect?: ArchiveFile): Promise<unknown> {
+    const file = suspect ?? neededFiles(files).find(({ name }) => name === this.#stuckAt);
     const outcome = file && (await isIntact(store, file).catch((error: unknown) => error));
     return isUnreadable(outcome) ? outcome : undefined;
   }
@@ -84,7 +87,6 @@ export class Scrubber {
         this.#unreadable = { name: file.name, message: asSentence(error.message) };
       });
       if (isSound === false) await markCorrupt(store, file);
-      if (file === needed[0]) this.readableBackup = file.name;
       [this.#lastName, this.#stuckAt] = [file.name, ""];
       this.#notBeforeMs += file.bytes / rate;
       // End this scrubbing step after a full backup, because it may be large, and segments are merged only afterwards.

@@ -18,7 +18,7 @@ import {
 import { standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/corruption.ts";
 import { mergeSegments } from "../archive/merge-segments.ts";
-import { isBackup, LOG_DIRECTORY, neededFiles, type ArchiveFile } from "../archive/archive-file.ts";
+import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./archiver-client.ts";
@@ -84,7 +84,7 @@ export class Archiver {
   #writer: TimelineWriter | null = null;
   #inspection: Inspection | null = null;
   #untidy: Inspection | null = null;
-  /** The name of the newest full backup when the timeline's end became unreadable, until a restore is known to work. */
+  /** While the end of the timeline is unreadable: the name of the full backup that was the newest when that began. */
   #unreadableFrom: string | undefined;
   /** When the log was last read, and when the last copy ended if it succeeded. */
   #readMs = 0;
@@ -254,10 +254,12 @@ export class Archiver {
     const own = timelineOf(catalog, writer);
     await this.#leaveIfForked(writer, own?.end);
     const newest = own?.files.findLast(isBackup);
-    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, neededFiles(own?.files ?? [])));
+    const isFirstFailure = this.#unreadableFrom === undefined;
+    // A new full backup ends the fault only if all of it is readable. The listing has read just its header.
+    const replacement = isFirstFailure || newest?.name === this.#unreadableFrom ? undefined : newest;
+    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, own?.files ?? [], replacement));
+    this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name ?? "");
     if (unreadable !== undefined) {
-      const isFirstFailure = this.#unreadableFrom === undefined;
-      this.#unreadableFrom ??= newest?.name ?? "";
       if (isFirstFailure) throw unreadable;
       writer.disown();
       // Store only one new backup. If that is unreadable too, the store is at fault, and more would only fill it.
@@ -266,8 +268,6 @@ export class Archiver {
         throw unreadable;
       return this.#inspect(writer);
     }
-    // A new full backup ends the fault only once the scrubber has read it, because a listing reads just its header.
-    if ([this.#unreadableFrom, this.#scrubber.readableBackup].includes(newest?.name)) this.#unreadableFrom = undefined;
     // Check that a newly seen full backup is this cluster's, because a copy of the cluster may write to the same
     // timeline.
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.writer !== writer);

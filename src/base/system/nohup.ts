@@ -1,19 +1,17 @@
 import { closeSync, constants, openSync } from "node:fs";
 import { isatty } from "node:tty";
 
-const ignore = (): void => {};
+/** The signals that `ignoreHangupUnderNohup` has ignored. No other listener may act on them. */
+export const ignoredSignals = new Set<NodeJS.Signals>();
 
 /**
  * Ignores SIGHUP if the process has a controlling terminal, but none of its standard streams is a terminal. That is how
  * `nohup` starts a program. `nohup` ignores SIGHUP too, but Node.js resets that at its start.
  */
 export function ignoreHangupUnderNohup(): void {
-  if (![0, 1, 2].some((fd) => isatty(fd)) && hasControllingTerminal()) process.on("SIGHUP", ignore);
-}
-
-/** Whether `ignoreHangupUnderNohup` has ignored this signal, so that no other listener may act on it. */
-export function isIgnored(signal: NodeJS.Signals): boolean {
-  return process.listeners(signal).includes(ignore);
+  if ([0, 1, 2].some((fd) => isatty(fd)) || !hasControllingTerminal()) return;
+  ignoredSignals.add("SIGHUP");
+  process.on("SIGHUP", () => {});
 }
 
 export function hasControllingTerminal(): boolean {

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { isIgnored } from "../../base/system/nohup.ts";
+import { ignoredSignals } from "../../base/system/nohup.ts";
 
 /** The signals that users, shells and Kubernetes send to stop a process. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
@@ -28,7 +28,7 @@ export function ignoreUserSignals(): void {
 }
 
 function onSignals<S extends NodeJS.Signals>(signals: readonly S[], listener: (signal: S) => void): () => void {
-  for (const signal of signals) if (!isIgnored(signal)) process.on(signal, listener);
+  for (const signal of signals) if (!ignoredSignals.has(signal)) process.on(signal, listener);
   return () => {
     for (const signal of signals) process.off(signal, listener);
   };

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { hasControllingTerminal, isIgnored } from "../../base/system/nohup.ts";
+import { hasControllingTerminal, ignoredSignals } from "../../base/system/nohup.ts";
 import { statOf } from "./process-stat.ts";
 
 /**
@@ -51,7 +51,7 @@ export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
  */
 export function findTerminal(): Terminal | null {
   // Stay in the session of an outer synod, which would otherwise not find the command's orphans.
-  if ((isIgnored("SIGHUP") && !process.env["SYNOD_RUN_ID"]) || !hasControllingTerminal()) return null;
+  if ((ignoredSignals.has("SIGHUP") && !process.env["SYNOD_RUN_ID"]) || !hasControllingTerminal()) return null;
   const terminal = { runId: randomUUID(), session: String(statOf("self")?.session ?? "") };
   return findProcesses(terminal, process.pid, [])?.includes(process.pid) === true ? terminal : null;
 }

@@ -72,8 +72,7 @@ export class EtcdWatch implements WatchReader {
         else this.#owner.stalled(this);
         return false;
       }
-      const first = (changes[0] as Change).revision;
-      if (this.#held.length > 0 && this.#heldRevision < first) this.#sendHeld(first - 1);
+      if (this.#held.length > 0 && changes[0]?.revision !== this.#heldRevision) this.#sendHeld(this.#heldRevision);
       const events = encodeEvents(withoutPreviousAt(this.#compactRevision, changes), this.#withPrevious);
       if (this.#held.length === 0 && last.revision < next.revision) {
         this.#idle = false;

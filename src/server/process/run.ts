@@ -1,6 +1,6 @@
 import { write } from "node:fs";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { isIgnored } from "../../base/system/nohup.ts";
+import { ignoredSignals } from "../../base/system/nohup.ts";
 
 /** How long `killProcess` allows for its last line. It cannot await that write, because the write may hang. */
 const KILL_DELAY_MS = 100;
@@ -61,7 +61,7 @@ export async function runNodeProcess(
   };
   const stop = (): void => stopWith(0);
   for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const)
-    if (!isIgnored(signal)) process.on(signal, () => stopWith(0, signal));
+    if (!ignoredSignals.has(signal)) process.on(signal, () => stopWith(0, signal));
   // A closed stdout or stderr must not kill the process, especially not before it has shut down gracefully.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   if (options.stopWithParent) {

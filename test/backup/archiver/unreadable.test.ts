@@ -128,3 +128,26 @@ it("tries again if the new backup could not be stored", async () => {
   expect(await work()).toBe(0);
   expect(await site.backups()).toHaveLength(2);
 });
+
+it("takes another backup if a later segment becomes unreadable right after the new backup", async () => {
+  const { site, names, write, archiver, failReads, work } = await archived();
+  const broken = names.filter((name) => name.endsWith(".backup"));
+  failReads((name) => broken.includes(name));
+  site.clock.advance(HOUR_MS / 60);
+  await archiver.save().catch(() => {});
+  await archiver.save();
+  await write();
+  broken.push((await namesIn(site.store)).findLast((name) => name.endsWith(".segment")) ?? "");
+  await work();
+  expect([await work(), (await site.backups()).length]).toEqual([0, 3]);
+});
+
+it("takes no new backup because of two single failures", async () => {
+  const { site, archiver, failReads } = await archived();
+  for (const fails of [true, false, true, false]) {
+    failReads(() => fails);
+    site.clock.advance(HOUR_MS / 60);
+    await archiver.save().catch(() => {});
+  }
+  expect(await site.backups()).toHaveLength(1);
+});

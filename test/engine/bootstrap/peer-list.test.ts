@@ -36,3 +36,8 @@ it("localhost means 127.0.0.1 on every port of a member, even where the name res
     [1, 2, 3, 4].map((port) => ({ host: "127.0.0.1", port })),
   );
 });
+
+it("0.0.0.0 includes IPv6 only in a URL, as in etcd", () => {
+  const hosts = listenersOf({ etcdListen: "http://0.0.0.0:1,0.0.0.0:2" }).map(({ address }) => address);
+  expect(hosts).toMatchObject([{ host: "::" }, { host: "0.0.0.0" }]);
+});

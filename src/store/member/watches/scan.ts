@@ -64,7 +64,7 @@ interface Group extends KeyRange {
   changes: Change[];
   bytes: number;
   from: HistoryPosition;
-  /** The revision within which the last batch ended, or a watcher joined. 0 if that was between two revisions. */
+  /** The last revision of which a watcher may already have some changes, or 0. The rest of it ends a batch. */
   split: number;
 }
 
@@ -200,10 +200,9 @@ export class Scan {
     watcher.group = group;
   }
 
-  #addGroup({ name, start, end, only }: Pick<Group, "name" | "start" | "end" | "only">): Group {
-    const watchers = new Set<Watcher>();
-    const group = { name, start, end, only, watchers, changes: [], bytes: 0, from: this.position, split: 0 };
-    this.#groups.set(name, group);
+  #addGroup(range: Pick<Group, "name" | "start" | "end" | "only">): Group {
+    const group = { ...range, watchers: new Set<Watcher>(), changes: [], bytes: 0, from: this.position, split: 0 };
+    this.#groups.set(group.name, group);
     this.#index.add(group);
     return group;
   }
@@ -261,9 +260,9 @@ export class Scan {
         else this.remove(watcher);
         yield group.bytes / BYTES_PER_WORK;
       }
+      group.split = group.changes.at(-1)?.revision ?? 0;
       group.changes = [];
       group.bytes = 0;
-      group.split = this.#skip > 0 ? this.#revision : 0;
       this.#unsent.delete(group);
     }
   }
@@ -283,12 +282,10 @@ function wants({ only }: Group, { record, previous }: Change): boolean {
   return only === undefined || (only === "puts") === (record !== null);
 }
 
-/**
- * Whether the group's batch must be sent before this change is added. The end of a split revision shares its batch with
- * no later revision, because the etcd port joins all batches of a revision into one response.
- */
+/** Whether the group's batch must be sent before this change is added. */
 function isFull(group: Group, change: Change): boolean {
   const last = group.changes.at(-1)?.revision;
+  // The etcd port joins all batches of a split revision, so a later revision in the last one would join them too.
   if ((group.bytes < FULL_BYTES.value && last !== group.split) || !wants(group, change)) return false;
   return group.bytes >= SPLIT_BYTES.value || last !== change.revision;
 }

@@ -123,12 +123,12 @@ describe("a watch", () => {
   });
 
   test.each([
-    ["is split by its size", "v".repeat(400_000), 0],
+    ["is split by its size", "v".repeat(100_000), 0],
     ["began before the watch", "v", 1],
   ])("gets the end of a revision that %s without a later revision", (_why, value, skip) => {
     const bench = new Bench();
     bench.history.write(many(2), value);
-    bench.history.write(many(4), value);
+    bench.history.write(many(10), value);
     bench.history.write(["a/later"]);
     const reader = bench.watch(prefix("a/"), 3, skip);
     bench.settle();
@@ -138,10 +138,11 @@ describe("a watch", () => {
 
   test("gets small revisions in one batch, even if each begins with a key outside its range", () => {
     const bench = new Bench();
+    bench.history.write(["a/full"], "v".repeat(300_000));
     for (const key of many(3)) bench.history.write(["b", key]);
     const reader = bench.watch(prefix("a/"), 2);
     bench.settle();
-    expect(reader.batches).toHaveLength(1);
+    expect(reader.batches.map(({ changes }) => changes.length)).toEqual([1, 3]);
   });
 
   test("can leave out puts or deletes", () => {
