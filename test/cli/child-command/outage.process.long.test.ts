@@ -30,18 +30,18 @@ async function startHolder(args: string, redirection = "") {
   return { member, program, endJob };
 }
 
-/** The path of a named pipe that is full, and whose reader never reads. */
-function fullPipe(): string {
+/** A named pipe whose reader never reads. */
+function unreadPipe(): { path: string; fill(): void } {
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
   const path = join(scratch.directory(), "pipe");
   execFileSync("mkfifo", [path]);
   const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   onTestFinished(() => closeSync(pipe));
-  expect(() => {
-    for (;;) writeSync(pipe, Buffer.alloc(512));
-  }).toThrow("EAGAIN");
-  return path;
+  const writeAll = (): never => {
+    for (;;) writeSync(pipe, "x");
+  };
+  return { path, fill: () => expect(writeAll).toThrow("EAGAIN") };
 }
 
 describe.each(HOLDERS)("synod $args", ({ args, what }) => {
@@ -60,7 +60,9 @@ describe.each(HOLDERS)("synod $args", ({ args, what }) => {
   });
 
   it("acts on the loss of its key although its standard error is a full pipe", async () => {
-    const { member } = await startHolder(args, `2> ${fullPipe()}`);
+    const pipe = unreadPipe();
+    const { member } = await startHolder(args, `2> ${pipe.path}`);
+    pipe.fill();
     await using client = new SynodClient({ endpoints: [member.url] });
     await client.delete({ prefix: "job" }, { ownKeys: true });
     // `synod lock` gives up its lease. The others write their key again.
