@@ -13,6 +13,7 @@ const RUNTIMES = [
   ["node20"],
   ["node22"],
   ["node24"],
+  ["node26"],
   ["node"],
   ["bun"],
   ["deno", "run", "--allow-net", "--allow-env", "--allow-sys"],
@@ -62,7 +63,7 @@ it.runIf(RUNTIMES.every(([runtime = ""]) => findTool(runtime)))("promises the re
       .filter((name) => /^node\d/.test(name))
       .map(rangeOf),
   );
-  expect(engines).toEqual({ node: [...nodes, `^${process.versions.node}`].join(" || "), bun: await rangeOf("bun") });
+  expect(engines).toEqual({ node: nodes.join(" || "), bun: await rangeOf("bun") });
 });
 
 it("runs the example of its README", async () => {
