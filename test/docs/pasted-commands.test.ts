@@ -25,7 +25,7 @@ const breaks = (command: string): boolean => HAZARD.test(command.replaceAll(LITE
 
 /** `npx --no` is not enough: it takes the next word as its value, so a later `--yes` goes to npx. */
 const FETCHES =
-  /\b(npx(?! --no-install)( -\S+)*|(npm|pnpm|yarn|bun|deno) (i|install|add|dlx|x)( [\w@/.-]+)*|npm exec|bunx)\s(npm:)?synod(-client|-replica)?(?![\w/-]|@npm:)|(?<=^ *|[`"]|&& |=\S+ )npx (?!--no-install)\S+/gm;
+  /\b(npx(?! --no-install)( -\S+)*|(npm|pnpm|yarn|bun|deno) (i|install|add|dlx|x)( [\w@/.-]+)*|npm exec|bunx)\s(npm:)?synod(-client|-replica)?(?![\w/-]|@(npm|file):)|(?<=^ *|[`"]|&& |=\S+ )npx (?!--no-install)\S+/gm;
 
 it("every printed command can be pasted into bash and zsh", () => {
   const commands = FILES.flatMap(({ path, text }) => {
@@ -50,10 +50,14 @@ it.each(["ls # all", "curl h/?a=1", "helm --set a[0]=b", "grep ==", 'echo "hi!a"
   (command) => expect(breaks(command)).toBe(true),
 );
 
-it.each(["npx synod", "npx --no synod", "A=1 npx vitest", "npm install -g synod", "pnpm add synod-replica"])(
-  "finds that `%s` can fetch a package",
-  (command) => expect(command.match(FETCHES)).not.toBeNull(),
-);
+it.each([
+  "npx synod",
+  "npm install synod-client@latest",
+  "npx --no synod",
+  "A=1 npx vitest",
+  "npm install -g synod",
+  "pnpm add synod-replica",
+])("finds that `%s` can fetch a package", (command) => expect(command.match(FETCHES)).not.toBeNull());
 
 it("a guide that writes a service's data directory says who must own it, and when its member may start", () => {
   const writes = /^ *(sudo )?synod (recover|backup restore|import) .*--data \/var\/lib/m;
