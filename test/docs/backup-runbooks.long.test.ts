@@ -143,8 +143,10 @@ describe.runIf(HAS_SERVICE_USER)("the advice ends the fault (needs root)", { tim
     person.serve("synod backup run archive");
     await alert().toBe(false);
     expect(await check()).toMatch(/^0 .*It has 2 keys/s);
-    await archive().toMatchObject({ error: expect.stringContaining("move it out of the archive") });
+    // The newest state no longer needs the unreadable file, so it is only a warning.
+    await archive().toMatchObject({ error: null, warning: expect.stringContaining("move it out of the archive") });
     await person.run(`mv ${newest} moved`);
+    await archive().toMatchObject({ warning: null });
     await archived();
     expect(files("*.backup")).toHaveLength(count);
   });
