@@ -9,6 +9,7 @@ import { type Delivery, FLAWLESS, Witness } from "./witness.ts";
 
 const COMMAND = [process.execPath, "--conditions=synod-source", "examples/share-work/main.ts"];
 const BEYOND_TTL_MS = 14_000;
+const QUEUES = new Set(["a", "b", "c", "d", "e", "f", "reports"]);
 
 const nameOf = ({ child }: Program): string => `${hostname()}-${child.pid}`;
 
@@ -78,12 +79,17 @@ it.each([
   const victim = replicas.find((replica) => nameOf(replica) === first.replica) as Program;
   const key = queue === "reports" ? "last-report" : first.job;
   victim.child.kill(signal);
+  const delivered = witness.deliveries.length;
   const before = await client.get(key);
   first.finish();
 
   const second = await hold(({ job }) => job === first.job);
   expect(second.token).toBeGreaterThan(first.token);
   if (signal === "SIGSTOP") {
+    // The victim may be frozen just before a delivery in another of its queues. The witness can refuse that delivery
+    // only after it has seen the next owner's token there.
+    const byOthers = () => witness.deliveries.slice(delivered).filter(({ replica }) => replica !== first.replica);
+    await expect.poll(() => new Set(byOthers().map(({ queue }) => queue))).toEqual(QUEUES);
     // The victim finds its response, and goes on to its write. Then it asks for work again.
     const { length } = victim.output;
     victim.child.kill("SIGCONT");
