@@ -43,12 +43,15 @@ const WORKLOADS: Record<string, Workload> = {
     await member.client().put("last", "x");
   },
 
-  "Promise.all writes and reads 20,000 small keys and 300 of 100 KB, and watches 5,000": async (member) => {
+  "Promise.all writes and reads 20,000 small keys, writes 300 of 100 KB and reads 150, and watches 5,000": async (
+    member,
+  ) => {
     const client = member.client();
     await atOnce(20_000, (key) => client.put(`small/${key}`, "x"));
     await atOnce(20_000, (key) => client.get(`small/${key}`));
     await atOnce(300, (key) => client.put(`large/${key}`, KB.repeat(100)));
-    await atOnce(300, (key) => client.get(`large/${key}`));
+    // Only half: 15 MB stay under the limit `linkUnsentBytes` of 16 MiB, however slowly the client reads.
+    await atOnce(150, (key) => client.get(`large/${key}`));
     await atOnce(5_000, (key) => client.watch({ key: `small/${key}` }).begun);
   },
 };
