@@ -1,4 +1,4 @@
-// CPU times, as multiples of an empty Node.js. Such a ratio holds on a slow or busy machine too.
+// CPU times, as multiples of an empty Node.js. Such a ratio holds on a slow machine too, but overload can raise it.
 import { execFile } from "node:child_process";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
