@@ -10,7 +10,8 @@ spec:
       automountServiceAccountToken: false
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       initContainers:
-        # Kubernetes stops a sidecar after the application, so no other pod leads while the application still works.
+        # Kubernetes stops a sidecar after the application. So no other pod leads while the application shuts down,
+        # as long as its health URL answers.
         - name: election
           image: synod:0.1.0
           args: [elect, payments, --listen, "127.0.0.1:7070", --health, "http://127.0.0.1:8080/"]

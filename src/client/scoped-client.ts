@@ -209,7 +209,8 @@ export class Client<Value = string> {
    * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. Another `update` could apply it twice.
    * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, after lasting conflicts or an outage. Nothing was
    *   changed.
-   * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the format, or the new one the schema.
+   * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the format, or the new one the schema. Also if
+   *   writing the stored JSON back would change it: the schema drops a field, or an integer is too large for a number.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */

@@ -20,7 +20,7 @@ describe("a transaction", () => {
       revision: 3,
       succeeded: true,
       results: [
-        { type: "delete", revision: 3, deleted: 1, previous: [] },
+        { type: "delete", revision: 3, deleted: 1, previous: [], more: false },
         { type: "put", revision: 3, previous: null },
       ],
     });

@@ -201,9 +201,40 @@ describe("a watch", () => {
       if (seen.length === 3) break;
     }
     expect(seen).toEqual([
-      ["a", 0],
-      ["b", 0],
+      ["a", 1],
+      ["b", 1],
       ["c", 2],
     ]);
+  });
+
+  it("resumes from its stored revision, and repeats nothing after runs with no change, one or many", async () => {
+    const { endpoint, service } = await startApi();
+    const client = clientOf([endpoint]);
+    let stored = (await client.range("jobs/")).revision;
+    for (const [run, count] of [200, 0, 0, 1, 0, 3].entries()) {
+      const written = Array.from({ length: count }, (_, index) => `jobs/${run}/${index}`);
+      for (const key of written) service.change([key]);
+      const watch = client.watch("jobs/", { from: stored + 1 });
+      await watch.begun;
+      const handled: string[] = [];
+      if (count === 0) watch.close();
+      for await (const { key } of watch) if (handled.push(key) === count) watch.close();
+      expect([handled, watch.revision]).toEqual([written, stored + count]);
+      stored = watch.revision;
+      if (count > 0) await client.compact(stored);
+    }
+  });
+
+  it("keeps its revision on a member that is still behind `from`", async () => {
+    const { endpoint, service } = await startApi();
+    const watch = clientOf([endpoint]).watch("", { from: 5 });
+    await watch.begun;
+    for (const key of ["a", "b", "c", "d"]) service.change([key]);
+    const seen = [];
+    for await (const { changes } of watch.revisions()) {
+      seen.push(watch.revision);
+      if (changes.length > 0) break;
+    }
+    expect(new Set(seen)).toEqual(new Set([4]));
   });
 });

@@ -32,6 +32,9 @@ export interface Format<Value> {
 
 const MAX_ISSUES = 3;
 
+/** Matches each string and each number in valid JSON. It captures an integer, also one that is written as `12.0`. */
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(\d+)(?:\.0+)?(?![\d.eE])|[\d.eE+-]+/g;
+
 function badValue(key: string, problem: string): SynodError {
   const error = new SynodError("SYNOD_ERR_BAD_VALUE", `The value of ${JSON.stringify(key)} ${problem}.`);
   return Object.assign(error, { key });
@@ -87,6 +90,11 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
     },
     decode: (bytes, key) => parse(TEXT.decode(bytes, key), (problem) => badValue(key, problem)),
     checkWhole(bytes, value, key) {
+      if (hasRoundedInteger(TEXT.decode(bytes, key)))
+        throw badValue(
+          key,
+          "has an integer that is too large for a JavaScript number, so an update would change it. Store such integers as strings, or update the value with client.text()",
+        );
       if (schema === undefined || contains(JSON.parse(stringify(value, key)), ANY_JSON.decode(bytes, key))) return;
       throw badValue(
         key,
@@ -97,6 +105,13 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
       throw wrong(path, "would compare the text of JSON, in which 10 is less than 9. Compare the modRevision instead");
     },
   };
+}
+
+/** Whether JavaScript would write an integer of this JSON back with other digits, such as 9007199254740993. */
+function hasRoundedInteger(json: string): boolean {
+  for (const [, digits] of json.matchAll(STRING_OR_NUMBER))
+    if (digits !== undefined && String(Number(digits)) !== digits) return true;
+  return false;
 }
 
 /** Whether `whole` has all fields of `part`. It may have more, because a schema can add defaults. */

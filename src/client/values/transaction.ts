@@ -18,8 +18,10 @@ export type StepResult<Value = string> =
       readonly type: "delete";
       readonly revision: number;
       readonly deleted: number;
-      /** The deleted entries, up to about 1 MiB. */
+      /** The first of the deleted entries, in key order. All steps together return about 1 MiB. */
       readonly previous: readonly Entry<Value>[];
+      /** Whether `previous` was cut short. To get the rest, read the keys at `revision` minus 1. */
+      readonly more: boolean;
     }
   | ({ readonly type: "range" } & Page<Value>)
   | ({ readonly type: "transaction" } & TransactionResult<Value>);
@@ -82,8 +84,10 @@ function resultOf<V>(view: View<V>, { success, failure }: Transaction, raw: RawR
     switch (result.type) {
       case "put":
         return { ...result, previous: result.previous && entryOf(view, (step as StepOf<"put">).key, result.previous) };
-      case "delete":
-        return { ...result, previous: entriesOf(view, result.previous) };
+      case "delete": {
+        const more = (step as StepOf<"delete">).returnPrevious && result.previous.length < result.deleted;
+        return { ...result, previous: entriesOf(view, result.previous), more };
+      }
       case "range":
         return { type: result.type, ...pageOf(view, result, (step as StepOf<"range">).only) };
       case "transaction":

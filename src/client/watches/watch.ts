@@ -36,13 +36,14 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
   /** With the option `current`, the read of the first page of existing keys. It starts before the caller iterates. */
   readonly #first: Promise<IteratorResult<readonly Part<Change<Value>>[], void>> | undefined;
   readonly #trace: (error: unknown) => unknown;
-  #revision = 0;
+  #revision: number;
   #hasLoop = false;
 
   /** @internal */
   constructor(scope: Scope<Value>, range: unknown, options: WatchOptions, continuity?: Continuity) {
     const { current, from, previous = true, signal } = options;
     const { watchHost } = scope.raw.calls;
+    this.#revision = from === undefined ? 0 : from - 1;
     const position = from === undefined ? null : { revision: from, skip: 0 };
     const request = { ...scope.namespace.range(range, options), from: position, previous, continuity };
     watchHost.checkRoom();
@@ -70,7 +71,8 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
 
   /**
    * The loop has seen all changes up to this revision, and has finished with them. To continue later, watch from the
-   * next one. 0 if there is none yet.
+   * next one. With `from`, it starts at `from` minus 1 and never goes back. Without `from`, it is 0 until the loop has
+   * finished a revision. Do not store that 0: it would continue at the start of the history.
    */
   get revision(): number {
     return this.#revision;
