@@ -213,7 +213,7 @@ describe("an update", () => {
       "-9007199254740993",
       // A JavaScript number holds 2⁶⁰ exactly, but is written as 1152921504606847000.
       "1152921504606846976",
-      "1234567890123456789.00",
+      "1234567890123456789.50",
       String.raw`["\\", {"\"": [0.5,18446744073709551615]}]`,
     ])("refuses to round the integer in %s", async (id) => {
       const { client } = await start();
@@ -226,7 +226,7 @@ describe("an update", () => {
 
     it("accepts decimals, digits in strings, and all JSON that the client can write", async () => {
       const { client } = await start();
-      const decimals = "[0.10, 1.0, -0, 1E+007, 1.5e-007, 0.1234567890123456789, 1.00000000000000000001]";
+      const decimals = "[0.10, 1.0, -0, 1E+007, 0.1234567890123456789, 12345678901234567890e-010]";
       const strings = String.raw`{"1234567890123456789": "\" 1234567890123456789"}`;
       const numbers = fc.sample(fc.double({ noNaN: true, noDefaultInfinity: true }), 1_000);
       const written = [2 ** 53, 2 ** 60, -1e20, 1e21, '"'.repeat(700_000), numbers, fc.sample(fc.jsonValue(), 100)];

@@ -229,6 +229,7 @@ describe("a watch", () => {
     const { endpoint, service } = await startApi();
     const watch = clientOf([endpoint]).watch("", { from: 5 });
     await watch.begun;
+    service.watches.tick();
     for (const key of ["a", "b", "c", "d"]) service.change([key]);
     const seen = [];
     for await (const { changes } of watch.revisions()) {

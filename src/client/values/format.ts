@@ -32,8 +32,8 @@ export interface Format<Value> {
 
 const MAX_ISSUES = 3;
 
-/** Matches each string and each number in valid JSON. It captures an integer, also one that is written as `12.0`. */
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(\d+)(?:\.0+)?(?![\d.eE])|[\d.eE+-]+/g;
+/** Matches each string and each number in valid JSON. Without an exponent, it captures the integer part. */
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(\d+)(?:\.\d+)?(?![\d.eE])|[\d.eE+-]+/g;
 
 function badValue(key: string, problem: string): SynodError {
   const error = new SynodError("SYNOD_ERR_BAD_VALUE", `The value of ${JSON.stringify(key)} ${problem}.`);

@@ -18,7 +18,7 @@ export type StepResult<Value = string> =
       readonly type: "delete";
       readonly revision: number;
       readonly deleted: number;
-      /** The first of the deleted entries, in key order. All steps together return about 1 MiB. */
+      /** The first of the deleted entries, in key order. They may stop once the steps have returned about 1 MiB. */
       readonly previous: readonly Entry<Value>[];
       /** Whether `previous` was cut short. To get the rest, read the keys at `revision` minus 1. */
       readonly more: boolean;
