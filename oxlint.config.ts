@@ -257,6 +257,8 @@ export default defineConfig({
         "no-restricted-properties": ["error", ...UNDOCUMENTED_PROPERTIES],
       },
     },
+    // This file replaces `process.stderr`, and says why.
+    { files: ["src/cli/standard-streams.ts"], rules: { "synod/documented-apis": "off" } },
     ...DIRECTORIES.map((directory) => rulesOf(directory)),
     ...globSync("*.ts", { cwd: `${import.meta.dirname}/src/${MEMBER}` }).map((file) => rulesOf(MEMBER, file)),
     {

@@ -6,12 +6,16 @@ import type { Command } from "commander";
  */
 export function requireSeparator(self: Command): void {
   const command = self.processedArgs.at(-1) as readonly string[];
-  // Look for `--` in the parent command's arguments, where commander has not removed it yet.
-  const given = self.parent?.args ?? [];
-  const after = given.includes("--") ? given.slice(given.indexOf("--") + 1) : [];
+  const after = wordsAfterSeparator(self);
   // Allow an earlier `--` if a lock name or value starts with a dash, because there is no other way to pass one.
   const protectsDash = after.slice(0, Math.max(0, after.length - command.length)).some((word) => word.startsWith("-"));
   if (after.length === command.length || protectsDash) return;
   const names = self.registeredArguments.slice(0, -1).map((argument) => argument.name().toUpperCase());
   self.error(`error: put ${names.join(" and ")} before --, and the command after it`);
+}
+
+/** The arguments after the first `--`. They are read from the parent command, where commander has not removed it yet. */
+export function wordsAfterSeparator({ parent }: Command): string[] {
+  const given = parent?.args ?? [];
+  return given.includes("--") ? given.slice(given.indexOf("--") + 1) : [];
 }

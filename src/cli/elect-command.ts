@@ -12,6 +12,7 @@ import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { printNotice } from "./output.ts";
 import { requireSeparator } from "./double-dash.ts";
 import { serveStatus } from "./child-command/status-server.ts";
+import { treatHangupAsReload } from "./child-command/signals.ts";
 import { toMs } from "../base/time/clock.ts";
 import { parseAddress, parsePageUrl } from "./value-parsers.ts";
 import { whileLeading } from "../client/coordination/while-leading.ts";
@@ -49,6 +50,7 @@ export function electCommand(): Command {
     .option("--health <url>", "lead only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", HELP + COMMAND_EXIT_HELP)
     .hook("preAction", requireSeparator)
+    .hook("preAction", (self) => treatHangupAsReload(self.processedArgs.at(-1)))
     .action((name: string, command: readonly string[], flags: ElectFlags, self: Command) => {
       if (command.length === 0 && flags.listen === undefined)
         self.error("error: give a command to run, or an address with --listen");
@@ -68,10 +70,16 @@ async function campaign(
   const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
   let leadership: Lock | null = null;
   const own = (): OwnPlace => ({ value, leadership });
-  const closeStatus = listen === undefined ? () => {} : await serveElection(scope.coordination, name, listen, own);
-  // Aborted to stop campaigning: on a stop signal, or once the child command has exited by itself, even if the lock is
-  // lost right after that.
+  // Aborted to stop campaigning: on a stop signal or a failure, or once the child command has exited by itself, even if
+  // the lock is lost right after that.
   const over = new EitherSignal(stop);
+  // If the leader cannot be watched, as without the permission, give up the lease. That ends the job as after any loss.
+  const fail = (error: Error): void => {
+    over.abort(error);
+    leadership?.lease.lose(error.message);
+  };
+  const closeStatus =
+    listen === undefined ? () => {} : await serveElection(scope.coordination, name, listen, own, fail);
   let outcome = null as Outcome;
   const lead: Work<string, void> = async (lock, { ended }) => {
     leadership = lock;
@@ -83,7 +91,8 @@ async function campaign(
   };
   const options = { value, ttlMs: toMs(ttl), signal: over.signal, ...renewWhile };
   await whileLeading(scope, name, lead, options).finally(closeStatus);
-  if (outcome === null && command.length > 0) stop.throwIfAborted();
+  // Without a command, a stop signal is the regular end.
+  if (outcome === null && (command.length > 0 || !stop.aborted)) over.signal.throwIfAborted();
   return outcome ?? 0;
 }
 
@@ -101,6 +110,7 @@ async function serveElection(
   name: string,
   address: string,
   own: () => OwnPlace,
+  onFailure: (error: Error) => void,
 ): Promise<() => void> {
   const closed = new AbortController();
   let leader: Leader | null = null;
@@ -115,7 +125,7 @@ async function serveElection(
   const follow = async (): Promise<void> => {
     for await (const next of coordination.watchLeader(name, closed.signal)) leader = next;
   };
-  void follow();
+  follow().catch(onFailure);
   return () => {
     closed.abort();
     void server.close();

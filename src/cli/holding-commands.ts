@@ -23,7 +23,7 @@ export const EXIT = {
 } as const;
 
 const COMMAND_EXITS = `\
-  125       synod failed before it could run the command
+  125       synod failed, so it did not start the command, or stopped it
   126, 127  the command cannot be executed, or was not found
   other     the exit code of the command; 128 + N if signal N ended it
 synod itself exits with 2 for wrong usage, and with 1 if it refuses a setting
@@ -38,7 +38,8 @@ export const LOCK_EXIT_HELP = `
 Exit codes:
   113       another process holds the lock (with --no-wait)
   114       the lock was not free in time (with --wait)
-  115       the lock was lost while the command ran
+  115       the lock was lost while the job ran
+  124       the command succeeded, but its processes still ran five minutes later
 ${COMMAND_EXITS}`;
 
 /** The option --ttl. `event` completes its help text: "time after which …". */

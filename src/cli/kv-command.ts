@@ -1,5 +1,6 @@
 import { Command, Option } from "commander";
 import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
+import { wordsAfterSeparator } from "./double-dash.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
@@ -23,12 +24,15 @@ export function kvCommand(): Command {
     readCommand("get").description("print the value of a key").argument("<key>").action(get),
     keyCommand("put")
       .description("write a key; without a value, read it from standard input")
-      .argument("[value]", "the value; - stands for standard input")
+      .argument("[value]", "the value; - stands for standard input, except after --")
       .option("--lease <id>", "delete the key when this lease ends", parseLease)
       .addOption(
         new Option("--ttl <duration>", "delete the key after this time").argParser(parsePeriod).conflicts("lease"),
       )
-      .action(async (key, value, flags) => (await import("./kv/write.ts")).put(key, value, flags)),
+      .action(async (key, value, flags, command) => {
+        const readsInput = value === "-" && wordsAfterSeparator(command).length === 0;
+        await (await import("./kv/write.ts")).put(key, readsInput ? undefined : value, flags);
+      }),
     keyCommand("del")
       .description("delete a key, or all keys with a prefix")
       .addOption(new Option("--prefix", "delete all keys that begin with <key>, at once").conflicts("prevRevision"))

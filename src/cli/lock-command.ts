@@ -22,7 +22,9 @@ interface LockFlags extends EndpointFlags {
 
 const HELP = `
 The environment of the command has SYNOD_LOCK_KEY and SYNOD_FENCING_TOKEN. With them, \`synod kv\` writes only while the
-lock is held.
+lock is held. If the command succeeds, synod keeps the lock until the processes that it started have ended too.
+
+--once-in counts from the end of a run. For a schedule, keep it below the interval minus the longest run.
 
 Example: run a nightly job once, although three machines start it
   synod lock --once-in 3600 nightly-backup -- ./backup.sh
@@ -65,7 +67,8 @@ async function runLocked(
   // Keep the child command's exit code here, so that it is returned even if the lock is lost right after the exit.
   let outcome = null as Outcome;
   const work = async (lock: Lock, scope: HeldScope<string>): Promise<void> => {
-    outcome = await (period === null ? runWhileHeld(lock, command) : runOnce(lock, scope, command, period));
+    const run = (): Promise<Outcome> => runWhileHeld(lock, command, true);
+    outcome = await (period === null ? run() : runOnce(lock, scope, run, period));
   };
   try {
     await withLock(contest.scope, name, work, { ttlMs: toMs(ttl), signal: contest.stop, ...waitMs });
@@ -85,7 +88,7 @@ async function runLocked(
 async function runOnce(
   lock: Lock,
   scope: HeldScope<string>,
-  command: readonly string[],
+  run: () => Promise<Outcome>,
   { at, lengthMs }: { readonly at: number; readonly lengthMs: number },
 ): Promise<Outcome> {
   const record = new LastTick(lock, scope, lengthMs);
@@ -98,7 +101,7 @@ async function runOnce(
   let code = null as Outcome;
   try {
     await record.run({ at, attempt: 1 }, async () => {
-      code = await runWhileHeld(lock, command);
+      code = await run();
       if (code === 0) return "success";
       return code === null || scope.ended.aborted ? "unknown" : "failure";
     });

@@ -1,6 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { LogOutput } from "../server/process/log-output.ts";
 import { reportFailure } from "./exit-codes.ts";
+import { openOnFirstUse } from "./standard-streams.ts";
 
 const notices = new LogOutput({ fd: 2 });
 
@@ -13,10 +14,13 @@ export function printNotice(line: string): void {
 /**
  * Exits if the output cannot be written, for example to a full disk. The command goes on if the output is closed, as
  * with `synod … | head`, because it must still finish. It also goes on if a notice to standard error is lost.
+ *
+ * A member keeps the standard error of Node.js, because a full pipe must never block it.
  */
-export function endWhenOutputFails(): void {
-  process.stderr.on("error", () => {});
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+export function endWhenOutputFails(isMember: boolean): void {
+  if (isMember) process.stderr.on("error", () => {});
+  else openOnFirstUse("stderr", () => {});
+  openOnFirstUse("stdout", (error) => {
     if (error.code === "EPIPE") return;
     process.exit(reportFailure(new SynodError("SYNOD_ERR_DISK", `Cannot write the output: ${error.message}.`)));
   });

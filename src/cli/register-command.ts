@@ -5,6 +5,7 @@ import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { COMMAND_EXIT_HELP, type Contest, runContest, ttlOption } from "./holding-commands.ts";
 import { healthCheck } from "./child-command/health-check.ts";
 import { runCommand } from "./child-command/run-command.ts";
+import { treatHangupAsReload } from "./child-command/signals.ts";
 import { toMs } from "../base/time/clock.ts";
 import { requireSeparator } from "./double-dash.ts";
 import { parsePageUrl } from "./value-parsers.ts";
@@ -31,6 +32,7 @@ export function registerCommand(): Command {
     .option("--health <url>", "write the key only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", EXAMPLE + COMMAND_EXIT_HELP)
     .hook("preAction", requireSeparator)
+    .hook("preAction", (self) => treatHangupAsReload(self.processedArgs.at(-1)))
     .action((key: string, value: string, command: readonly string[], flags: RegisterFlags) =>
       runContest(flags.endpoint, `the key ${key}`, (contest) => register(contest, { key, value, command }, flags)),
     );

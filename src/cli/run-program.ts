@@ -20,8 +20,8 @@ async function loadProgram(name: string | undefined, signal: AbortSignal): Promi
   return (await import("./program.ts")).buildProgram(signal);
 }
 
-export async function runProgram(): Promise<void> {
-  endWhenOutputFails();
+export async function runProgram(isMember: boolean): Promise<void> {
+  endWhenOutputFails(isMember);
   stopWithLauncher();
   // Replace Node's HTTP agent, which uses a proxy under NODE_USE_ENV_PROXY. A corporate proxy can reach neither this
   // machine nor the cluster's network. The variable stays set for commands that synod runs.

@@ -31,6 +31,35 @@ it("synod elect --listen answers with its own token as soon as it leads, whateve
   expect(await program.ended).toBe(0);
 });
 
+/** Takes the permission to read away when the test says so. */
+class Revoking extends FakeService {
+  isRevoked = false;
+
+  override read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+    if (this.isRevoked) done(new SynodError("SYNOD_ERR_FORBIDDEN"));
+    else super.read(query, consistency, done);
+  }
+}
+
+it.each([[[]], [["--", "sh", "-c", "trap '' TERM; echo job $$; exec sleep 600"]]])(
+  "synod elect --listen %j ends its job and prints a coded error when it loses its permission",
+  async (command) => {
+    const service = new Revoking();
+    const { url } = await startApi({}, service);
+    const flags = ["--endpoint", url, "--ttl", "5", "--listen", "127.0.0.1:0"];
+    const program = new Program([process.execPath, MAIN, "elect", "billing", ...flags, ...command]);
+    onTestFinished(() => void program.child.kill());
+    await program.says(command.length > 0 ? /job \d+/ : /leads billing/);
+    // One watch is on the lock's own key, and one follows the leader.
+    await expect.poll(() => service.watches.size).toBe(2);
+    service.isRevoked = true;
+    service.watches.endAll(new SynodError("SYNOD_ERR_FORBIDDEN"));
+    expect(await program.ended).toBe(125);
+    expect(program.output).toMatch(/^SYNOD_ERR_FORBIDDEN: /m);
+    expect(program.output).not.toMatch(/^\s+at /m);
+  },
+);
+
 it("synod elect --help lists only the exit codes that it can return", async () => {
   const program = new Program([process.execPath, MAIN, "elect", "--help"]);
   expect(await program.ended).toBe(0);

@@ -9,6 +9,7 @@ import { MAX_RANGE_LIMIT } from "../../src/api/client-protocol.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
 import { MAIN } from "../harness/paths.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { kv } from "./run-synod.ts";
 
 describe("synod kv in scripts", () => {
@@ -63,6 +64,17 @@ describe("synod kv in scripts", () => {
     expect((await kv(url, ["get", "binary"])).output).toEqual(value);
   });
 
+  it("takes a dash after -- as the value, and leaves standard input alone", async () => {
+    const { url } = await startApi();
+    for (const args of [
+      ["--", "a", "-"],
+      ["b", "--", "-"],
+    ]) {
+      expect(await kv(url, ["put", ...args], "the next line")).toMatchObject({ code: 0 });
+      expect(String((await kv(url, ["get", args.find((word) => word !== "--") ?? ""])).output)).toBe("-");
+    }
+  });
+
   it("does not replace a value with nothing when its standard input is empty", async () => {
     const { url, service } = await startApi();
     service.change(["cert"], "precious");
@@ -105,5 +117,16 @@ describe("synod kv in scripts", () => {
       /^SYNOD_ERR_DISK: Cannot write the output: .*\n$/,
     );
     expect(await ended).toBe(1);
+  });
+
+  it("fails if only a part of a value fits into the output file", async () => {
+    const { url, service } = await startApi();
+    service.change(["cert"], "x".repeat(6_000));
+    const scratch = new Scratch();
+    onTestFinished(() => scratch.clean());
+    // A limit on the size of files causes a short write, as a disk does that fills up.
+    const command = ["sh", "-c", 'ulimit -f 4; "$0" "$1" kv get cert > file', process.execPath, MAIN];
+    const program = new Program(command, { SYNOD_ENDPOINT: url }, scratch.directory());
+    expect([await program.ended, program.output]).toEqual([1, expect.stringMatching(/^SYNOD_ERR_DISK: .*\n$/)]);
   });
 });

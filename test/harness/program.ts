@@ -77,7 +77,7 @@ export class Program {
 /** Whether the process is running. A zombie is not. */
 export function isAlive(pid: number): boolean {
   if (process.platform !== "linux") return /^\s*[^Z\s]/.test(`${spawnSync("ps", ["-ostat=", `-p${pid}`]).stdout}`);
-  return (statOf(String(pid))?.state ?? "Z") !== "Z";
+  return statOf(String(pid))?.isRunning === true;
 }
 
 /** The most memory that a process has used so far, in MiB. NaN if it has ended. */

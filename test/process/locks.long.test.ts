@@ -1,37 +1,20 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isAlive, Program, Scratch } from "../harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { until } from "../harness/process/cluster.ts";
 import { MAIN } from "../harness/paths.ts";
 
 const TTL = "5";
-/** Ignores SIGTERM, and so does its child. Writes both process ids to a file. */
-const STUBBORN = "trap '' TERM; (while :; do sleep 0.1; done) & echo $! $$ > $PIDS; while :; do sleep 0.1; done";
 
-const scratch = new Scratch();
 let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster({ members: 3 });
 });
-afterAll(async () => {
-  await scratch.clean();
-  await cluster.close();
-});
+afterAll(() => cluster.close());
 
 function synod(args: readonly string[], env: Record<string, string> = {}): Program {
   return new Program([process.execPath, MAIN, ...args], { SYNOD_ENDPOINT: cluster.endpoints.join(","), ...env });
-}
-
-/** A holder of a lock whose command ignores SIGTERM. */
-async function startStubborn(name: string): Promise<{ holder: Program; pids: readonly number[] }> {
-  const file = join(scratch.directory(), "pids");
-  const holder = synod(["lock", "--ttl", TTL, name, "--", "sh", "-c", STUBBORN], { PIDS: file });
-  const read = (): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
-  await until("the command runs", () => Promise.resolve(read().endsWith("\n") ? null : "no process ids"));
-  return { holder, pids: read().trim().split(" ").map(Number) };
 }
 
 describe("synod lock", () => {
@@ -56,31 +39,6 @@ describe("synod lock", () => {
     expect(await Promise.all(programs.map(({ ended }) => ended))).toEqual([0, 0, 0]);
     expect(programs.filter(({ output }) => output.includes("backup done")).length).toBe(1);
   });
-
-  it("releases the lock after SIGTERM only when the whole group has ended", async () => {
-    const { holder, pids } = await startStubborn("term");
-    const next = synod(["lock", "term", "--", "echo", "next"]);
-    holder.child.kill("SIGTERM");
-    process.kill(pids[1] as number, "SIGKILL");
-    await next.says(/next/);
-    expect(pids.map(isAlive)).toEqual([false, false]);
-    expect(await holder.ended).toBe(137);
-  });
-
-  it.each(["SIGKILL", "SIGSTOP"] as const)(
-    "has ended the command when another process gets the lock after %s",
-    async (signal) => {
-      const { holder, pids } = await startStubborn(signal);
-      holder.child.kill(signal);
-      const next = synod(["lock", signal, "--", "sh", "-c", "echo next; read line"]);
-      await next.says(/next/);
-      expect(pids.map(isAlive)).toEqual([false, false]);
-      holder.child.kill("SIGCONT");
-      expect(await holder.ended).toBe(signal === "SIGKILL" ? "SIGKILL" : 115);
-      next.child.stdin?.end("\n");
-      expect(await next.ended).toBe(0);
-    },
-  );
 
   it("keeps the lock when the leader of the cluster is killed", async () => {
     const holder = synod(["lock", "--ttl", "60", "failover", "--", "sh", "-c", "echo held; read line; exit 3"]);

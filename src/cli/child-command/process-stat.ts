@@ -1,20 +1,48 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
-interface ProcessStat {
-  readonly state: string;
+export interface ProcessStat {
+  readonly pid: number;
+  /** The first 15 bytes of the program's name. */
+  readonly name: string;
+  /** False for a zombie, which signal 0 still finds. PID 1 in a container often never reaps them. */
+  readonly isRunning: boolean;
+  readonly parent: number;
   readonly group: number;
   readonly session: number;
   /** The process group that gets the input of this process's terminal. */
   readonly foregroundGroup: number;
 }
 
+/** Reads a file in /proc/PID. It is empty if the process has gone, or is hidden from this user. */
+export function readProc(pid: number | string, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, "utf8");
+  } catch {
+    return "";
+  }
+}
+
 /** Parses /proc/PID/stat, if it exists. The program name, in parentheses, can contain any character. */
 export function statOf(pid: string): ProcessStat | null {
-  try {
-    const text = readFileSync(`/proc/${pid}/stat`, "latin1");
-    const [state = "", , group, session, , foreground] = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    return { state, group: Number(group), session: Number(session), foregroundGroup: Number(foreground) };
-  } catch {
-    return null;
-  }
+  const [, id, name, rest] = /^(\d+) \((.*)\) (.*)/s.exec(readProc(pid, "stat")) ?? [];
+  if (name === undefined || rest === undefined) return null;
+  const [state = "", ...fields] = rest.split(" ", 18);
+  const [parent = 0, group = 0, session = 0, , foregroundGroup = 0] = fields.map(Number);
+  // A process whose main thread has exited looks like a zombie, but the last field still counts its other threads.
+  const isRunning = !"ZX".includes(state) || Number(fields.at(-1)) > 1;
+  return { pid: Number(id), name, isRunning, parent, group, session, foregroundGroup };
+}
+
+/** This process. Null if there is no /proc, or if it shows another PID namespace, whose pids mean nothing here. */
+export function ownStat(): ProcessStat | null {
+  const stat = statOf("self");
+  return stat?.pid === process.pid ? stat : null;
+}
+
+/** All processes. It lists /proc twice, because a process can start another and exit while the first list is read. */
+export function listProcesses(): ProcessStat[] {
+  const stats = new Map<string, ProcessStat | null>();
+  for (let pass = 0; pass < 2; pass++)
+    for (const name of readdirSync("/proc")) if (/^\d+$/.test(name) && !stats.has(name)) stats.set(name, statOf(name));
+  return [...stats.values()].filter((stat) => stat !== null);
 }

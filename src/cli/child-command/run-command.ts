@@ -1,20 +1,18 @@
-import { ProcessGroup } from "./process-group.ts";
-import { findTerminal } from "./terminal.ts";
-
-/** How long processes that the command left behind may take to exit, in milliseconds. */
-export const LEFT_BEHIND_MS = 5_000;
+import { endJob } from "./job-end.ts";
+import { Job } from "./job.ts";
+import { terminalRunId } from "./terminal.ts";
 
 /**
- * Runs a command, and resolves with its exit code once all its processes have exited. Signals are forwarded to the
- * command. If `failure` rejects first, terminates the command and rejects too.
+ * Runs a command, and resolves with its exit code once its whole job has ended. Signals are forwarded to the command.
+ * If `failure` rejects first, ends the job and rejects too.
  */
 export async function runCommand(command: readonly string[], failure: Promise<never>): Promise<number> {
-  const group = new ProcessGroup(command, {}, findTerminal());
-  const forget = group.forwardSignals();
+  const job = new Job(command, terminalRunId());
+  const forget = job.forwardSignals();
   try {
-    return await Promise.race([group.exitCode, failure]);
+    return await Promise.race([job.exitCode, failure]);
   } finally {
-    await group.end(LEFT_BEHIND_MS);
+    await endJob(job);
     forget();
   }
 }

@@ -1,63 +1,62 @@
 import type { Lock } from "../../client/coordination/held-lock.ts";
 import { untilAborted } from "../../base/time/abort-signals.ts";
-import { ProcessGroup } from "./process-group.ts";
-import { LEFT_BEHIND_MS } from "./run-command.ts";
-import { exitCodeOf, onStopSignal, type StopSignal } from "./signals.ts";
-import { findTerminal } from "./terminal.ts";
+import { endJob, waitForJob } from "./job-end.ts";
+import { Job } from "./job.ts";
+import { exitCodeOf, onStopSignal } from "./signals.ts";
+import { terminalRunId } from "./terminal.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * After each renewal, the watchdog is set to kill the child command once this fraction of the lock's remaining time has
- * passed. That is about halfway between `KeptLease` reporting the loss and another process being able to take the
- * lock.
+ * After each renewal, the watchdog is set to kill the job once this fraction of the lock's remaining time has passed.
+ * That is about halfway between `KeptLease` reporting the loss and another process being able to take the lock.
  */
 const KILL_AFTER = 0.925;
-const END_WITHIN = 1 / 2;
+
+/** The exit code if the job outlasts the wait after its command's success. `timeout` has the same for its limit. */
+const CUT_OFF = 124;
 
 export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confirm" | "onRenewed">;
 
-/** The exit code of the command, or null if the lock was lost. */
+/** The exit code for synod, or null if the lock was lost. */
 export type Outcome = number | null;
 
 /**
- * Runs a command while the lock is held. Resolves once all its processes have exited; the caller must still release the
- * lock.
+ * Runs a command while the lock is held. Resolves once its whole job has ended; the caller must still release the lock.
+ * With `waits`, the command's success counts only if the rest of the job then ends by itself.
  *
- * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take the lock. Signals are
- * forwarded to the command.
+ * If the lock is lost, the job is ended before anybody else can take the lock. Signals are forwarded to the command.
  */
-export async function runWhileHeld(lock: HeldLock, command: readonly string[]): Promise<Outcome> {
-  const terminal = findTerminal();
-  const watchdog = new Watchdog(lock.key, terminal);
+export async function runWhileHeld(lock: HeldLock, command: readonly string[], waits = false): Promise<Outcome> {
+  const runId = terminalRunId();
+  const watchdog = new Watchdog(lock.key, runId);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
-  const signals: StopSignal[] = [];
-  const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => signals.push(signal)), () => watchdog.stop()];
+  const stop = new AbortController();
+  const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => stop.abort(signal)), () => watchdog.stop()];
   try {
     extend();
-    // Wait for the watchdog, which kills the command before the lock expires even if synod hangs or dies.
+    // Wait for the watchdog, which kills the job before the lock expires even if synod hangs or dies.
     await watchdog.ready;
     // Check that the lock is still held, because this process may have been suspended since it took the lock.
     const isHeld = await isConfirmed(lock);
-    if (signals[0] !== undefined) return exitCodeOf(signals[0]);
+    if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
     if (!isHeld) return null;
     const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
-    const group = new ProcessGroup(command, variables, terminal);
-    if (group.id === undefined) return await group.exitCode;
-    watchdog.guard(group.id);
+    const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots));
     extend();
-    cleanUp.push(group.forwardSignals());
-    return await Promise.race([exited(lock, group), lost(lock, group)]);
+    cleanUp.push(job.forwardSignals());
+    let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
+    if (waits && outcome === 0 && !stop.signal.aborted) {
+      const hasEnded = await waitForJob(job, AbortSignal.any([stop.signal, lock.lost]));
+      if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
+      if (watchdog.hasFired) outcome = null;
+    }
+    // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the job.
+    if (!(await isConfirmed(lock))) outcome = null;
+    await endJob(job, lock);
+    return outcome;
   } finally {
     for (const step of cleanUp) step();
   }
-}
-
-async function exited(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {
-  const code = await group.exitCode;
-  // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the command.
-  const outcome = (await isConfirmed(lock)) ? code : null;
-  await group.end(LEFT_BEHIND_MS);
-  return outcome;
 }
 
 function isConfirmed(lock: HeldLock): Promise<boolean> {
@@ -65,10 +64,4 @@ function isConfirmed(lock: HeldLock): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-async function lost(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {
-  await untilAborted(lock.lost);
-  await group.end(END_WITHIN * lock.graceMs);
-  return null;
 }

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { ignoredSignals } from "../../base/system/nohup.ts";
+import { hasControllingTerminal, ignoredSignals } from "../../base/system/nohup.ts";
 
 /** The signals that users, shells and Kubernetes send to stop a process. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
@@ -9,12 +9,26 @@ const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
 
 export type StopSignal = (typeof STOP_SIGNALS)[number];
 
+/** The signals that `treatHangupAsReload` has taken out of the stop signals. */
+export const reloadSignals: StopSignal[] = [];
+
+/**
+ * Makes SIGHUP a reload of `command`, as for nginx. It stays a stop signal if there is no command, or if this process
+ * has a terminal, whose closing sends that signal too. Call this before `onStopSignal`.
+ */
+export function treatHangupAsReload(command: readonly string[]): void {
+  if (command.length === 0 || hasControllingTerminal()) return;
+  reloadSignals.push("SIGHUP");
+  onSignals(reloadSignals, () => {});
+}
+
 /**
  * Calls `listener` on each stop signal, instead of letting the signal terminate this process. Returns a function that
  * removes the listener.
  */
 export function onStopSignal(listener: (signal: StopSignal) => void): () => void {
-  return onSignals(STOP_SIGNALS, listener);
+  const signals = STOP_SIGNALS.filter((signal) => !reloadSignals.includes(signal));
+  return onSignals(signals, listener);
 }
 
 /** Like `onStopSignal`, for SIGUSR1 and SIGUSR2. */
@@ -27,7 +41,8 @@ export function ignoreUserSignals(): void {
   onUserSignal(() => {});
 }
 
-function onSignals<S extends NodeJS.Signals>(signals: readonly S[], listener: (signal: S) => void): () => void {
+/** Like `onStopSignal`, for the given signals. */
+export function onSignals<S extends NodeJS.Signals>(signals: readonly S[], listener: (signal: S) => void): () => void {
   for (const signal of signals) if (!ignoredSignals.has(signal)) process.on(signal, listener);
   return () => {
     for (const signal of signals) process.off(signal, listener);
@@ -50,4 +65,14 @@ export function endOnSignalsAsProcess1(): void {
 /** The exit code that shells report for a command terminated by this signal. */
 export function exitCodeOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
+}
+
+/** Sends a signal to a process, or to a process group if `pid` is negative. Signal 0 only checks the permission. */
+export function signalProcess(pid: number, signal: NodeJS.Signals | 0): "sent" | "denied" | "gone" {
+  try {
+    process.kill(pid, signal);
+    return "sent";
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM" ? "denied" : "gone";
+  }
 }

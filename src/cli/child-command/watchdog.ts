@@ -1,97 +1,128 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { signalGroup } from "./process-group.ts";
-import { FIND_PROCESSES, type Terminal } from "./terminal.ts";
+import { spawn } from "node:child_process";
+import type { Duplex } from "node:stream";
+import { printNotice } from "../output.ts";
+import { FIND_PROCESSES, type JobRoots } from "./job-processes.ts";
+import { ownStat } from "./process-stat.ts";
+import { signalProcess } from "./signals.ts";
 
 /**
- * Reads a timeout in seconds and a process group from each line, and kills the group if the time expires before the
- * next line arrives. Writes a line once the timer is running. On EOF, which means that synod has died, it asks the
- * group to terminate immediately.
+ * Reads synod's lines: `job:COMMAND:PIDS:SESSIONS` names the job, and `timer:SECONDS` sets the time at which it is
+ * killed. Answers once that timer is running. EOF means that synod has died. It prints what `signal_job` must do.
  *
- * synod can die after it has started the command, and before it has named the group. On Linux, the script then finds
- * the command by the lock's key in its environment. $1 is the random end of that key.
- *
- * On a terminal, a process can start another between the search and the signal, so the script kills several times. The
- * last line kills those that lost their parent through TERM, of which the timer knows nothing.
- *
- * The trap for TERM makes a canceled timer wait for its `sleep` before it exits. Otherwise each renewal would orphan a
- * process, and as PID 1 of a container, synod would collect them as zombies.
+ * A timer signals the command's group by itself, because a search can hang. ALRM cancels it. The trap makes a canceled
+ * timer wait for its `sleep`. Otherwise each renewal would orphan a process, which PID 1 of a container may never
+ * reap.
  */
-const SCRIPT = `
-trap '' PIPE USR1 USR2
-id=$1 runId=$2 session=$3 timer= group= pids=
-${FIND_PROCESSES}
-signal() {
-  if [ -n "$runId" ]; then
-    for round in 1 2 3 4 5; do
-      pids=$(find_processes)
-      kill -s "$1" $pids
-      [ "$1" = KILL ] && [ -n "$pids" ] || break
-    done
-    return
-  fi
-  for pid in \${group:-$(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)}; do
-    kill -s "$1" -- "-$pid"
+const RUN_TIMERS = `
+run_timers() {
+  while IFS=: read -r event value rest; do
+    if [ "$event" = job ]; then command=$value; echo "job:$value:$rest"; continue; fi
+    [ -z "$timer" ] || kill -s ALRM "$timer"
+    (trap exit ALRM; sleep "$value"; trap '' ALRM; signal_group STOP; echo kill; sleep 0.5; signal_group KILL) &
+    timer=$!
+    echo >&3
   done
-}
-while read -r seconds named; do
-  group=$named
-  [ -z "$timer" ] || kill "$timer"
-  (trap exit TERM; sleep "$seconds"; signal KILL) > /dev/null & timer=$!
-  echo
-done
-signal TERM
-wait $timer
-[ -z "$pids" ] || signal KILL
-wait`;
+  echo terminate
+  while sleep 1; do echo search; done &
+  wait $timer; sleep 10; kill -s KILL 0
+}`;
 
 /**
- * A small shell script that kills a process group in time even if synod cannot, because synod itself was stopped or
- * killed. Where there is no shell, the group has no such protection.
+ * Takes the steps 3 and 4 of `job-end.ts`. After synod's death it searches each second, to forget empty sessions, and
+ * to end the watchdog once the job has ended.
+ *
+ * synod can die after it has started the command, and before it has named the job. On Linux, `search` then finds the
+ * command by the lock's key in its environment. $id is the random end of that key.
+ */
+const SIGNAL_JOB = `
+search() {
+  if [ -z "$command$runId" ]; then
+    command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)) sessions=$command
+  fi
+  found=$(find_processes) && [ -n "$found" ] || return
+  pids=\${found%%:*} sessions=\${found##*:} all=\${found#*:}; all=\${all%:*}
+}
+terminate_group() { signal_group TERM; signal_group CONT; }
+signal_job() {
+  while IFS=: read -r event value rest; do
+    case $event in
+      job) command=$value pids=\${rest%:*} sessions=\${rest#*:} ;;
+      terminate)
+        signal_group STOP
+        (sleep 0.5; terminate_group) & fallback=$!
+        search && kill -s TERM $pids
+        kill -s KILL $fallback && terminate_group ;;
+      kill)
+        signal_group STOP
+        for signal in STOP KILL KILL KILL KILL; do search; [ -n "$all" ] || break; kill -s $signal $all; done
+        signal_group KILL ;;
+      search) before=$all; search && [ -z "$before$all" ] && ! signal_group 0 && kill -s KILL 0 ;;
+    esac
+  done
+}`;
+
+/** The script talks to synod on descriptor 3. It works in the background, so that it is no part of an outer job. */
+const SCRIPT = `
+trap '' HUP INT QUIT TERM PIPE USR1 USR2
+id=$1 runId=$2 session=$3 timer= command= pids= sessions= all=
+${FIND_PROCESSES}
+signal_group() { [ -z "$runId" ] && for group in $command; do kill -s "$1" -- "-$group"; done; }
+${RUN_TIMERS}
+${SIGNAL_JOB}
+run_timers <&3 | signal_job &`;
+
+/**
+ * A shell script that ends a job in time even if synod cannot, because synod itself was stopped or killed. Where there
+ * is no shell, the job has no such protection.
  */
 export class Watchdog {
-  readonly #shell: ChildProcess;
+  readonly #group: number | undefined;
+  readonly #socket: Duplex | undefined;
   /** Resolves once the timer of the first `extend` is running, or if there is no shell. */
   readonly ready: Promise<void>;
-
-  #group = "";
+  #isGuarding = false;
+  #firesAtMs = Infinity;
 
   /** `lockKey` is the SYNOD_LOCK_KEY of the command, which starts once the watchdog is ready. */
-  constructor(lockKey: string, terminal: Terminal | null = null) {
-    const id = lockKey.slice(lockKey.lastIndexOf("/") + 1);
+  constructor(lockKey: string, runId: string | null = null) {
+    const args = [lockKey.slice(lockKey.lastIndexOf("/") + 1), runId ?? "", String(ownStat()?.session ?? "")];
     // Start the watchdog in its own process group, so that a signal to synod's group does not reach it.
-    this.#shell = spawn(
-      "/bin/sh",
-      ["-c", SCRIPT, "synod-watchdog", id, terminal?.runId ?? "", terminal?.session ?? ""],
-      {
-        detached: true,
-        stdio: ["pipe", "pipe", "ignore"],
-      },
-    );
+    const shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", ...args], {
+      detached: true,
+      stdio: ["ignore", "ignore", "ignore", "pipe"],
+    });
+    this.#group = shell.pid;
+    this.#socket = shell.stdio?.[3] as Duplex | undefined;
     this.ready = new Promise((resolve) => {
-      this.#shell.stdout?.on("data", () => resolve());
-      this.#shell.once("exit", () => resolve());
-      this.#shell.once("error", ({ message }) => {
-        process.stderr.write(
+      for (const event of ["data", "error", "close"]) this.#socket?.on(event, () => resolve());
+      shell.once("error", ({ message }) => {
+        printNotice(
           `synod: no watchdog: if this process is killed, its command keeps running without the lock. ${message}\n`,
         );
         resolve();
       });
     });
-    this.#shell.stdin?.on("error", () => {});
   }
 
-  /** Names the process group. It takes effect with the next `extend`. */
-  guard(group: number): void {
-    this.#group = String(group);
+  /** Whether a timer has expired, so that the job may have been killed. A late renewal can still save the lock. */
+  get hasFired(): boolean {
+    return this.#isGuarding && performance.now() >= this.#firesAtMs;
   }
 
-  /** Resets the timer, so that the group is killed `ms` milliseconds from now. */
+  /** Names the job. Call `extend` after the first time, because a running timer does not learn of the group. */
+  guard({ command, pids, sessions }: JobRoots): void {
+    this.#socket?.write(`job:${command ?? ""}:${pids.join(" ")}:${sessions.join(" ")}\n`);
+    this.#isGuarding = true;
+  }
+
+  /** Resets the timer, so that the job is killed `ms` milliseconds from now. */
   extend(ms: number): void {
-    this.#shell.stdin?.write(`${(Math.max(0, ms) / 1000).toFixed(3)} ${this.#group}\n`);
+    if (!this.hasFired) this.#firesAtMs = performance.now() + ms;
+    this.#socket?.write(`timer:${(Math.max(0, ms) / 1000).toFixed(3)}\n`);
   }
 
-  /** Call this only when the group has ended. */
+  /** Call this only when the job has ended. */
   stop(): void {
-    if (this.#shell.pid !== undefined) signalGroup(this.#shell.pid, "SIGKILL");
+    if (this.#group !== undefined && this.#socket?.closed === false) signalProcess(-this.#group, "SIGKILL");
   }
 }

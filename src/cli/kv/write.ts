@@ -25,7 +25,7 @@ export async function put(
 ): Promise<void> {
   const { endpoint, ttl, lease = NO_LEASE } = flags;
   const [key, options] = [writable(keyOf(name)), writeOptionsOf(flags)];
-  const value = text === undefined || text === "-" ? await readValue() : Buffer.from(text);
+  const value = text === undefined ? await readValue() : Buffer.from(text);
   const ttlMs = ttl === undefined ? undefined : checkTtl(toMs(ttl), "--ttl in milliseconds");
   await using raw = connectRaw(endpoint);
   print(await raw.writeKey({ type: "put", key, value, lease, ttlMs }, options), flags);

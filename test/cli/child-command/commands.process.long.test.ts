@@ -71,6 +71,6 @@ describe.each(NODES)("started by %s", (node) => {
     await program.says(/two/);
     program.child.kill("SIGQUIT");
     expect(await program.ended).toBe(7);
-    expect(program.output).toMatch(/ready\n(.*leads.*\n)?one\ntwo\n$/);
+    expect(program.output).toMatch(/ready\n(.*leads.*\n)?one\ntwo\n.*ends the rest of its job: sleep \(\d+\)\.\n$/);
   });
 });

@@ -14,6 +14,7 @@ class FakeLock implements HeldLock {
   readonly key = "backup/ab";
   readonly token = 7;
   graceMs = 600_000;
+  renew = (): void => {};
   readonly #lost = new AbortController();
 
   get lost(): AbortSignal {
@@ -24,7 +25,8 @@ class FakeLock implements HeldLock {
     this.lost.throwIfAborted();
   }
 
-  onRenewed(): () => void {
+  onRenewed(listener: () => void): () => void {
+    this.renew = listener;
     return () => {};
   }
 
@@ -37,7 +39,7 @@ class FakeLock implements HeldLock {
 /** Runs a shell script that can write process ids to the file $PIDS. */
 function runScript(lock: FakeLock, script: string): { outcome: Promise<number | null>; pids: () => number[] } {
   const file = join(scratch.directory(), "pids");
-  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`]);
+  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`], true);
   return { outcome, pids: () => (existsSync(file) ? readFileSync(file, "utf8").trim().split("\n").map(Number) : []) };
 }
 
@@ -53,6 +55,29 @@ describe("a command under a lock", () => {
     const { outcome, pids } = runScript(new FakeLock(), "sleep 60 & echo $! > $PIDS; exit 3");
     expect(await outcome).toBe(3);
     expect(pids().map(isAlive)).toEqual([false]);
+  });
+
+  it("exits with 124 if its children still run five minutes after its success", async () => {
+    const lock = Object.assign(new FakeLock(), { graceMs: 86_400_000 });
+    const { outcome, pids } = runScript(lock, "sleep 600 & echo $! > $PIDS");
+    await eventually(() => pids().length > 0, "the command runs");
+    vi.useFakeTimers({ toFake: ["performance"] });
+    const timer = setInterval(() => vi.advanceTimersByTime(10_000), 20);
+    onTestFinished(() => {
+      clearInterval(timer);
+      vi.useRealTimers();
+    });
+    const startMs = performance.now();
+    expect([await outcome, performance.now() - startMs >= 290_000, pids().map(isAlive)]).toEqual([124, true, [false]]);
+  });
+
+  it("is no success if the watchdog has killed its children, although a late renewal has saved the lock", async () => {
+    const lock = new FakeLock();
+    const { outcome, pids } = runScript(lock, "sleep 600 & echo $$ > $PIDS");
+    await eventually(() => pids().length > 0 && !pids().some(isAlive), "the command has exited");
+    lock.graceMs = 0;
+    lock.renew();
+    expect(await outcome).toBeNull();
   });
 
   it("gets the signals that would end synod", async () => {

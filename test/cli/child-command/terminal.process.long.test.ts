@@ -4,11 +4,10 @@ import { startApi } from "../../server/http/fixture.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { isAlive, Program } from "../../harness/program.ts";
 
-/** Runs `synod ARGS -- sh -c JOB` in a shell on a real pseudo-terminal, beside a process that must survive. */
+/** Runs `synod ARGS -- sh -c JOB` in a shell on a real pseudo-terminal. */
 async function onTerminal(args: string, job: string): Promise<{ terminal: Program; url: string }> {
   const { url } = await startApi();
-  const line = `trap : INT; sleep 600 & echo "neighbour $!"
-    "$NODE" "$MAIN" ${args} -- sh -c "$JOB"; echo "exit $?."; wait`;
+  const line = `trap : INT; "$NODE" "$MAIN" ${args} -- sh -c "$JOB"; echo "exit $?."; sleep 600`;
   const env = { SHELL: "/bin/sh", NODE: process.execPath, MAIN, JOB: job, SYNOD_ENDPOINT: url };
   const terminal = new Program(["script", "--quiet", "--command", line, "/dev/null"], env);
   onTestFinished(() => void terminal.child.kill("SIGKILL"));
@@ -18,11 +17,6 @@ async function onTerminal(args: string, job: string): Promise<{ terminal: Progra
 function pidsOf({ output }: Program, name: string): number[] {
   return [...output.matchAll(new RegExp(`${name} (\\d+)`, "g"))].map(([, pid]) => Number(pid));
 }
-
-/** Starts an orphan, a child without the environment, and a child in another process group. All ignore SIGTERM. */
-const FAMILY = `echo "synod $PPID"; echo "job $$"
-  stubborn='trap "" TERM; echo "job $$"; exec sleep 600'
-  (sh -c "$stubborn" &); env -i sh -c "$stubborn" & timeout 600 sh -c "$stubborn" & wait`;
 
 // The `script` of macOS has other options, and refuses a socket as its input.
 describe.runIf(process.platform === "linux")("on a terminal", () => {
@@ -58,19 +52,5 @@ describe.runIf(process.platform === "linux")("on a terminal", () => {
     await terminal.says(/job \d+\s/);
     await client.delete({ prefix: "job/" }, { ownKeys: true });
     await expect.poll(() => pidsOf(terminal, "job").filter(isAlive)).toEqual([]);
-  });
-
-  it.each(["a loss", "SIGKILL", "SIGSTOP"])("%s ends all processes of the command, and no others", async (fault) => {
-    const { terminal, url } = await onTerminal("lock --ttl 5 job", FAMILY);
-    await using client = new SynodClient({ endpoints: [url] });
-    await terminal.says(/(job \d+\s+){4}/);
-    const [synod = Number.NaN] = pidsOf(terminal, "synod");
-    if (fault === "a loss") await client.delete({ prefix: "job/" }, { ownKeys: true });
-    else process.kill(synod, fault);
-    await expect.poll(() => pidsOf(terminal, "job").filter(isAlive)).toEqual([]);
-    if (fault === "SIGSTOP") process.kill(synod, "SIGCONT");
-    await terminal.says(/exit \d+\./);
-    expect(terminal.output).toContain(fault === "SIGKILL" ? "exit 137." : "exit 115.");
-    expect(pidsOf(terminal, "neighbour").map(isAlive)).toEqual([true]);
   });
 });

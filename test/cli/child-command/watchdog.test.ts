@@ -1,17 +1,11 @@
 import { randomUUID } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
-import { ProcessGroup } from "../../../src/cli/child-command/process-group.ts";
+import { endJob } from "../../../src/cli/child-command/job-end.ts";
+import { Job } from "../../../src/cli/child-command/job.ts";
+import { readProc } from "../../../src/cli/child-command/process-stat.ts";
 import { Watchdog } from "../../../src/cli/child-command/watchdog.ts";
 import { eventually } from "../../server/http/fixture.ts";
-
-function readProc(pid: string, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, "latin1");
-  } catch {
-    return "";
-  }
-}
 
 function parentOf(pid: string): string {
   return /^PPid:\s*(\d+)/m.exec(readProc(pid, "status"))?.[1] ?? "";
@@ -28,11 +22,10 @@ async function extend(watchdog: Watchdog, seconds: string): Promise<string> {
 
 // As PID 1 of a container, synod inherits orphans and cannot reap them. Each renewal would leave a zombie.
 it.runIf(process.platform === "linux")("the watchdog leaves no orphan when its timer is reset", async () => {
-  const group = new ProcessGroup(["sleep", "600"]);
   const watchdog = new Watchdog(`job/${randomUUID()}`);
-  watchdog.guard(group.id ?? Number.NaN);
+  const job = new Job(["sleep", "600"], null, {}, (roots) => watchdog.guard(roots));
   onTestFinished(async () => {
-    await group.end(0);
+    await endJob(job);
     watchdog.stop();
   });
   const first = await extend(watchdog, `${600 + process.pid}.125`);
@@ -43,12 +36,12 @@ it.runIf(process.platform === "linux")("the watchdog leaves no orphan when its t
 
 it.runIf(process.platform === "linux")("the watchdog finds a command whose group synod never named", async () => {
   const [key, otherKey] = [`job/${randomUUID()}`, `job/${randomUUID()}`];
-  const group = new ProcessGroup(["sleep", "600"], { SYNOD_LOCK_KEY: key });
-  const other = new ProcessGroup(["sleep", "600"], { SYNOD_LOCK_KEY: otherKey });
+  const job = new Job(["sleep", "600"], null, { SYNOD_LOCK_KEY: key });
+  const other = new Job(["sleep", "600"], null, { SYNOD_LOCK_KEY: otherKey });
   const watchdog = new Watchdog(key);
   onTestFinished(() => watchdog.stop());
   watchdog.extend(0);
-  expect(await group.exitCode).toBe(137);
-  other.signal("SIGTERM");
+  expect(await job.exitCode).toBe(137);
+  other.terminate();
   expect(await other.exitCode).toBe(143);
 });

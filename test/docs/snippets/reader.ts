@@ -1,6 +1,6 @@
 import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { signalGroup } from "../../../src/cli/child-command/process-group.ts";
+import { signalProcess } from "../../../src/cli/child-command/signals.ts";
 import { Program } from "../../harness/program.ts";
 import { inNetwork } from "../../support/own-network.ts";
 import { MAIN, ROOT } from "../../harness/paths.ts";
@@ -44,6 +44,6 @@ export class Reader {
 }
 
 export async function stop({ child, ended }: Program): Promise<void> {
-  if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGTERM");
+  if (child.pid !== undefined && child.exitCode === null) signalProcess(-child.pid, "SIGTERM");
   await ended;
 }

@@ -1,0 +1,118 @@
+// What belongs to a job: the three rules in README.md, once for synod and once for its watchdog.
+import { spawnSync } from "node:child_process";
+import { listProcesses, ownStat, type ProcessStat, readProc } from "./process-stat.ts";
+import { signalProcess } from "./signals.ts";
+
+/** What a search for a job's processes starts from. */
+export interface JobRoots {
+  /** The command's pid. Without a terminal it also names a group and a session. On one, it is null after the exit. */
+  readonly command: number | null;
+  /** On a terminal, the processes of rule 1 that were found before. They may have lost SYNOD_RUN_ID and their parent. */
+  readonly pids: readonly number[];
+  /** The remembered sessions. Without a terminal, the command's is one of them from the start. */
+  readonly sessions: readonly number[];
+}
+
+export interface JobProcesses {
+  /** The pids of rule 1, except those that a signal to the command's own group reaches. */
+  readonly pids: readonly number[];
+  /** The running processes that synod must wait for. Without /proc, a negative pid stands for the command's group. */
+  readonly all: readonly Pick<ProcessStat, "pid" | "name">[];
+  /** The sessions of the job's processes, except synod's. */
+  readonly sessions: readonly number[];
+}
+
+/** Finds the processes of a job. `runId` is null unless the command shares synod's terminal. */
+export function findProcesses(roots: JobRoots, runId: string | null): JobProcesses {
+  const own = ownStat();
+  if (own === null) return findWithoutProc(roots, runId);
+  const table = listProcesses();
+  const children = Map.groupBy(table, ({ parent }) => parent);
+  const bySession = Map.groupBy(table, ({ session }) => session);
+  const isRoot = ({ pid, session }: ProcessStat): boolean => {
+    if (runId === null) return session === roots.command;
+    if (session !== own.session) return pid === roots.command;
+    return pid === roots.command || roots.pids.includes(pid) || readProc(pid, "environ").includes(runId);
+  };
+  // A loop over a Set also visits what it adds.
+  const first = new Set(table.filter(isRoot));
+  if (runId !== null) for (const { pid } of first) for (const child of children.get(pid) ?? []) first.add(child);
+  const job = new Set([...first, ...table.filter(({ session }) => roots.sessions.includes(session))]);
+  const sessions = new Set<number>();
+  for (const { pid, session } of job) {
+    for (const child of children.get(pid) ?? []) job.add(child);
+    if (session === own.session || sessions.has(session)) continue;
+    sessions.add(session);
+    for (const other of bySession.get(session) ?? []) job.add(other);
+  }
+  const isInGroup = ({ group }: ProcessStat): boolean => group === (runId === null ? roots.command : own.group);
+  return {
+    pids: [...first].filter((each) => runId !== null || !isInGroup(each)).map(({ pid }) => pid),
+    all: [...job].filter((each) => each.isRunning && (isInGroup(each) || signalProcess(each.pid, 0) === "sent")),
+    sessions: [...sessions],
+  };
+}
+
+function findWithoutProc(roots: JobRoots, runId: string | null): JobProcesses {
+  const command = roots.command === null ? [] : [runId === null ? -roots.command : roots.command];
+  const listed = runId === null ? null : findWithShell(roots, runId);
+  const pids = listed ?? command.filter((pid) => signalProcess(pid, 0) !== "gone");
+  const all = pids.map((pid) => ({ pid, name: pid < 0 ? "process group" : "process" }));
+  return { pids: runId === null ? [] : pids, all, sessions: [] };
+}
+
+/**
+ * `findProcesses` as a shell function, for the watchdog. It reads $command, $pids, $sessions, $runId, and synod's own
+ * $session, which is empty without /proc. It prints `PIDS:ALL:SESSIONS`, or nothing if it cannot search.
+ *
+ * A program's name can imitate a line of /proc/PID/stat. So the pid is taken from the file's path, and only the file's
+ * last line counts.
+ */
+export const FIND_PROCESSES = String.raw`
+find_processes() {
+  if [ -n "$session" ]; then
+    [ -z "$runId" ] || grep -l "$runId" /proc/[0-9]*/environ
+    grep -a '' /proc/[0-9]*/stat
+  elif [ -n "$runId" ]; then
+    ps -A -E -ww -o pid= -o state= -o ppid= -o tty= -o command=
+  fi | awk -v command="$command" -v pids="$pids" -v sessions="$sessions" -v runId="$runId" -v own="$session" '
+    own == "" { runs[$1] = $2 !~ /^Z/; parent[$1] = $3; tty[$1] = $4; marked[$1] = index($0, runId); next }
+    { split($0, path, "/"); pid = path[3] }
+    path[4] == "environ" { marked[pid] = 1; next }
+    { sub(/.*\) /, ""); runs[pid] = $1 !~ /^[ZX]/ || $18 > 1; parent[pid] = $2; group[pid] = $3; session[pid] = $4 }
+    END {
+      if (NR == 0) exit
+      for (count = split(pids, list); count > 0; count--) marked[list[count]] = 1
+      for (count = split(sessions, list); count > 0; count--) joined[list[count]] = 1
+      do {
+        grew = 0
+        for (pid in runs) {
+          isNear = own == "" ? tty[pid] != "??" : session[pid] == own
+          if (runId == "") isFirst = session[pid] == command && joined[command]
+          else isFirst = pid == command || first[parent[pid]] || (marked[pid] && isNear)
+          if (isFirst && !first[pid]) first[pid] = grew = 1
+          if (job[pid] || !(isFirst || job[parent[pid]] || joined[session[pid]])) continue
+          job[pid] = grew = 1
+          if (own == "" || isNear || listed[session[pid]]++) continue
+          joined[session[pid]] = 1
+          allSessions = allSessions " " session[pid]
+        }
+      } while (grew)
+      for (pid in runs) if (runs[pid] && job[pid]) {
+        all = all " " pid
+        if (first[pid] && (runId != "" || group[pid] != command)) firstPids = firstPids " " pid
+      }
+      print firstPids ":" all ":" allSessions
+    }'
+}
+export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
+
+/** Finds the processes of rule 1 on a terminal with `FIND_PROCESSES`. Returns null if that fails. */
+export function findWithShell({ command, pids }: JobRoots, runId: string): number[] | null {
+  const script = `runId=$1 session=$2 command=$3 pids=$4 sessions= ${FIND_PROCESSES}; find_processes`;
+  const args = [runId, String(ownStat()?.session ?? ""), String(command ?? ""), pids.join(" ")];
+  // Run the search script in its own session, so that it survives Ctrl-C.
+  const options = { encoding: "utf8", detached: true } as const;
+  const { status, stdout } = spawnSync("/bin/sh", ["-c", script, "sh", ...args], options);
+  return status === 0 && stdout !== "" ? (stdout.split(":")[0]?.match(/\d+/g) ?? []).map(Number) : null;
+}

@@ -1,0 +1,312 @@
+// The rules in src/cli/child-command/README.md, with the programs that real scripts call. `su` needs root.
+import { execFileSync } from "node:child_process";
+import { randomBytes, randomUUID } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { signalProcess } from "../../../src/cli/child-command/signals.ts";
+import { SynodClient } from "../../../src/index.ts";
+import { type Cluster, startCluster } from "../../../src/local/testing/index.ts";
+import { isAlive, Scratch } from "../../harness/program.ts";
+import { tcpProxy } from "../../support/tcp-proxy.ts";
+import { JobRun, type JobSetup, SESSIONS } from "./start-job.ts";
+
+const scratch = new Scratch();
+let cluster: Cluster;
+let client: SynodClient;
+
+beforeAll(async () => {
+  cluster = await startCluster({ members: 1 });
+  client = new SynodClient({ endpoints: cluster.endpoints });
+});
+afterAll(async () => {
+  await client.close();
+  await cluster.close();
+  await scratch.clean();
+});
+
+/** Starts a job under a new name. The job can wait for the test with `read < go`. `cutOff` loses the cluster's answers. */
+async function start(command: string, script: string, setup: Partial<JobSetup> = {}) {
+  const name = randomUUID();
+  let isCutOff = false;
+  const { url } = await tcpProxy(Number(cluster.endpoints[0]?.split(":").at(-1)), () => isCutOff);
+  const args = `${command} ${name}${command.startsWith("register") ? " here" : ""}`;
+  const run = new JobRun({ args, script, endpoint: url, ...setup });
+  execFileSync("mkfifo", [join(run.directory, "go")]);
+  return Object.assign(run, {
+    name,
+    cutOff: (isCut = true) => void (isCutOff = isCut),
+    go: () => writeFile(join(run.directory, "go"), "\n"),
+    signal: async (signal: NodeJS.Signals) => void process.kill(await run.number("synod"), signal),
+  });
+}
+
+type Run = Awaited<ReturnType<typeof start>>;
+
+/** Runs all cases at once, and expects `check` to return true for each. A failure names the cases. */
+async function forAll<T>(cases: Record<string, T>, check: (each: T) => Promise<boolean>): Promise<void> {
+  const results = await Promise.all(
+    Object.entries(cases).map(async ([name, each]) => ((await check(each)) ? [] : name)),
+  );
+  expect(results.flat()).toEqual([]);
+}
+
+const hasRecordedSuccess = async ({ name }: Run): Promise<boolean> =>
+  (await client.get(`${name}.last-tick~synod`))?.value.includes("success") === true;
+
+const SU = `su nobody -s /bin/sh -c 'sh -c "$WORKER"; echo'`;
+
+/** Lines of a script that start a worker. */
+const KINDS = {
+  "an orphan": '(sh -c "$WORKER" &); sleep 600',
+  "a child without the environment": 'env -i sh -c "$WORKER"',
+  timeout: 'timeout 600 sh -c "$WORKER"',
+  "job control": `bash -c 'set -m; sh -c "$WORKER" & wait' < /dev/null 2>&1 | cat`,
+  su: SU,
+  "an orphan under su, under timeout": `timeout 600 su nobody -s /bin/sh -c '(sh -c "$WORKER" &); sleep 600'`,
+  "an inner synod": '$SYNOD lock --ttl 60 "inner-$$" -- sh -c "$WORKER" < /dev/null 2>&1 | cat',
+};
+
+const ENDINGS = [
+  { ending: "SIGTERM", cause: (run: Run) => run.signal("SIGTERM"), code: 143 },
+  { ending: "SIGKILL", cause: (run: Run) => run.signal("SIGKILL"), code: 137 },
+  { ending: "SIGSTOP", cause: (run: Run) => run.signal("SIGSTOP"), code: 115 },
+  { ending: "a cut from the cluster", cause: (run: Run) => run.cutOff(), code: 115 },
+  { ending: "a failure of the script", cause: (run: Run) => run.go(), code: 3 },
+];
+
+/** Starts a worker for each line, before any of them is ended, so that starting and ending do not compete for the CPU. */
+async function startWorkers(lines: Record<string, string>, setup: Partial<JobSetup>): Promise<Record<string, Run>> {
+  const runs: Record<string, Run> = {};
+  for (const [kind, line] of Object.entries(lines)) {
+    runs[kind] = await start("lock --ttl 6", `{ ${line}; } & read < go; exit 3`, setup);
+    await runs[kind].number("worker");
+  }
+  return runs;
+}
+
+/** Whether the worker has ended at the moment at which a rival gets the lock. */
+async function endsBeforeRival(run: Run): Promise<boolean> {
+  const worker = await run.number("worker");
+  return await client.withLock(run.name, () => !isAlive(worker));
+}
+
+describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job", () => {
+  describe.each(SESSIONS)("%s", (session) => {
+    it.each(ENDINGS)("has ended when a rival gets its lock after $ending", async ({ cause, code }) => {
+      await forAll(await startWorkers(KINDS, { session }), async (run) => {
+        await cause(run);
+        const hasEnded = await endsBeforeRival(run);
+        signalProcess(await run.number("synod"), "SIGCONT");
+        expect([await run.number("exit"), isAlive(await run.number("neighbor"))]).toEqual([code, true]);
+        return hasEnded;
+      });
+    });
+
+    it("is killed at once if somebody deletes its lock's key", async () => {
+      await forAll(await startWorkers(KINDS, { session }), async (run) => {
+        await client.delete({ prefix: `${run.name}/` }, { ownKeys: true });
+        return (await run.number("exit")) === 115 && !isAlive(await run.number("worker"));
+      });
+    });
+
+    it("keeps its lock after a success until gzip has written the whole archive", async () => {
+      const dump = join(scratch.directory(), "dump");
+      writeFileSync(dump, randomBytes(15_000_000));
+      const script = `tee >(gzip | { cat > part; sleep 2; mv part out.gz; }) < ${dump} | sha256sum; echo "worker $$."`;
+      const run = await start("lock --once-in 3600", script, { session });
+      await run.number("worker");
+      const archive = await client.withLock(run.name, () => readFileSync(join(run.directory, "out.gz")));
+      expect(gunzipSync(archive).equals(readFileSync(dump))).toBe(true);
+      expect([await run.number("exit"), await hasRecordedSuccess(run)]).toEqual([0, true]);
+    });
+
+    it("leaves its daemons alone, also one whose parent exits while synod waits", async () => {
+      const daemon = 'setsid -f sh -c "$WORKER"; read < go';
+      const runs = await Promise.all(["lock", "elect", "register"].map((each) => start(each, daemon, { session })));
+      const late = await start("lock", '(setsid sh -c "$WORKER" & read < go) &', { session });
+      await late.says(/has succeeded/);
+      runs.push(late);
+      for (const run of runs) await run.number("worker");
+      await Promise.all(runs.map((run, index) => (index === 0 ? run.signal("SIGTERM") : run.go())));
+      expect(await Promise.all(runs.map((run) => run.number("exit")))).toEqual([143, 0, 0, 0]);
+      for (const run of runs) expect(isAlive(await run.number("worker"))).toBe(true);
+    });
+  });
+
+  it("ends after Ctrl-C, although su has ended the parent of its worker", async () => {
+    const run = await start("lock", `su nobody -s /bin/sh -c 'sh -c "$WORKER" & wait'`, { session: "on a terminal" });
+    await run.number("worker");
+    run.child.stdin?.write("\u0003");
+    expect(await endsBeforeRival(run)).toBe(true);
+  });
+
+  it("has one worker at a time under elect, through two losses", async () => {
+    const run = await start("elect --ttl 4", 'timeout 600 sh -c "$WORKER"; echo');
+    for (const terms of [1, 2]) {
+      await run.says(new RegExp(`(worker.*){${terms}}`, "s"));
+      run.cutOff();
+      await run.says(new RegExp(`(no longer leads.*){${terms}}`, "s"));
+      expect([...run.output.matchAll(/worker (\d+)/g)].filter(([, pid]) => isAlive(Number(pid)))).toEqual([]);
+      run.cutOff(false);
+    }
+  });
+
+  it("gets SIGTERM only in the command's session, and SIGKILL in the others", async () => {
+    const logs = (name: string): string =>
+      `sh -c 'trap "echo ${name} got TERM" TERM; echo up; while :; do sleep 1 & wait; done'`;
+    const script = `set -m; ${logs("group")} & (trap : TERM; setsid -w ${logs("session")} & sleep 600; wait) & read < go; exit 3`;
+    const runs = { synod: await start("lock", script), watchdog: await start("lock --ttl 4", script) };
+    for (const run of Object.values(runs)) await run.says(/up.*up/s);
+    await runs.synod.go();
+    await runs.watchdog.signal("SIGKILL");
+    await forAll(runs, (run) =>
+      client.withLock(run.name, () => run.output.match(/\w+ got TERM/g)?.join() === "group got TERM"),
+    );
+  });
+
+  it("under an inner synod that waits after a success ends with the outer lock", async () => {
+    const run = await start("lock", `$SYNOD lock --ttl 300 "inner-$$" -- sh -c 'sleep 600 & echo "worker $!."'`);
+    const worker = await run.number("worker");
+    await run.says(/has succeeded/);
+    await client.delete({ prefix: `${run.name}/` }, { ownKeys: true });
+    await expect.poll(() => isAlive(worker)).toBe(false);
+  });
+
+  it.each(["SIGTERM", "SIGSTOP", "SIGKILL"] as const)("forgets an empty session before %s", async (signal) => {
+    const script = `trap : HUP; trap '' TERM; setsid -w sh -c "$WORKER" & while :; do read < go && exit 3; done`;
+    const run = await start("lock --ttl 6", script);
+    const worker = await run.number("worker");
+    await run.signal(signal === "SIGKILL" ? signal : "SIGHUP");
+    // A stranger starts a session with the same id, once synod or its watchdog has had time to see the empty one.
+    const reuse = `sleep 0.5; kill -9 ${worker}; while kill -0 ${worker}; do sleep 0.1; done; sleep 1.5
+      until [ "$!" = ${worker} ]; do
+        kill $!; echo ${worker - 1} > /proc/sys/kernel/ns_last_pid; setsid sleep 60 > /dev/null 2>&1 &
+      done; echo "worker $!."`;
+    await new JobRun({
+      args: `register ${randomUUID()} here`,
+      script: reuse,
+      endpoint: cluster.endpoints.join(),
+    }).number("exit");
+    if (signal === "SIGTERM") await run.go();
+    if (signal === "SIGSTOP") await run.signal(signal);
+    expect(await client.withLock(run.name, () => isAlive(worker))).toBe(true);
+  });
+
+  describe("whose command has succeeded, and has left a helper", () => {
+    const HELPER = 'sleep 600 & echo "worker $!."';
+
+    it("says what it waits for, and succeeds once somebody ends the helper", async () => {
+      const run = await start("lock --once-in 3600", HELPER);
+      const helper = await run.number("worker");
+      await run.says(new RegExp(`sleep \\(${helper}\\).*end those processes, not synod.*setsid -f`, "s"));
+      expect(await client.leader(run.name)).not.toBeNull();
+      process.kill(helper);
+      expect([await run.number("exit"), await hasRecordedSuccess(run)]).toEqual([0, true]);
+    });
+
+    it("is no success if its wait is ended", async () => {
+      await forAll(Object.fromEntries(ENDINGS.slice(0, -1).map((each) => [each.ending, each])), async (ending) => {
+        const run = await start("lock --ttl 6 --once-in 3600", HELPER);
+        await run.says(/has succeeded/);
+        await ending.cause(run);
+        const hasEnded = await endsBeforeRival(run);
+        signalProcess(await run.number("synod"), "SIGCONT");
+        return hasEnded && (await run.number("exit")) === ending.code && !(await hasRecordedSuccess(run));
+      });
+    });
+
+    it("keeps the 0 with which its command exits after a stop signal, and does not wait", async () => {
+      const run = await start("lock", `trap 'exit 0' TERM; timeout 600 sh -c "$WORKER" & wait`);
+      await run.number("worker");
+      await run.signal("SIGTERM");
+      expect([await run.number("exit"), isAlive(await run.number("worker"))]).toEqual([0, false]);
+    });
+
+    it.each(["elect", "register"])("is ended by %s, after the last lines of its log", async (command) => {
+      const run = await start(command, `${HELPER}; exec > >(cat; sleep 0.2; echo last line)`);
+      const helper = await run.number("worker");
+      expect([await run.number("exit"), isAlive(helper)]).toEqual([0, false]);
+      expect(run.output).toMatch(new RegExp(`last line\n.*ends the rest of its job: sleep \\(${helper}\\)`));
+    });
+  });
+
+  it("survives stop signals to all processes of its service, and its watchdog stays armed", async () => {
+    const run = await start(
+      "elect --ttl 4",
+      `trap '' TERM INT QUIT HUP; echo "worker $$."; sleep 6; echo done; sleep 600`,
+    );
+    const [worker, neighbor] = [await run.number("worker"), await run.number("neighbor")];
+    const service = run.processes().filter((pid) => pid !== run.child.pid && pid !== neighbor);
+    for (const signal of ["SIGINT", "SIGTERM", "SIGQUIT", "SIGHUP"] as const)
+      for (const pid of service) signalProcess(pid, signal);
+    await run.says(/done|exit/);
+    expect(isAlive(worker)).toBe(true);
+    await run.signal("SIGSTOP");
+    expect(await endsBeforeRival(run)).toBe(true);
+  });
+
+  it("leaves no watchdog behind once it has ended, even if synod was killed", async () => {
+    const run = await start("lock --ttl 600", 'echo "worker $$."; exec sleep 600');
+    await run.number("worker");
+    await run.signal("SIGKILL");
+    await expect.poll(() => run.processes().length).toBe([run.child.pid, await run.number("neighbor")].length);
+  });
+
+  it.each(["grep", "awk"].flatMap((tool) => ["fails", "hangs"].map((how) => ({ tool, how }))))(
+    "has no worker in the command's group when a rival gets its lock, if $tool $how",
+    async ({ tool, how }) => {
+      const path = scratch.directory();
+      writeFileSync(join(path, tool), `#!/bin/sh\n${how === "hangs" ? "exec sleep 600" : "exit 127"}`, { mode: 0o755 });
+      const env = { PATH: `${path}:${process.env["PATH"]}` };
+      await forAll(Object.fromEntries(ENDINGS.map((each) => [each.ending, each])), async ({ cause }) => {
+        const run = await start("lock --ttl 6", 'sh -c "$WORKER" & read < go; exit 3', { env });
+        const worker = await run.number("worker");
+        await cause(run);
+        const isStopped = (): boolean => / T /.test(readFileSync(`/proc/${worker}/stat`, "utf8"));
+        const isIdle = await client.withLock(run.name, () => !isAlive(worker) || isStopped());
+        await expect.poll(() => isAlive(worker)).toBe(false);
+        return isIdle;
+      });
+    },
+  );
+
+  describe.each(["elect", "register"])("under %s", (command) => {
+    const SERVER = `trap 'echo reloaded' HUP; echo "worker $$."; while :; do read < go && exit 3; done`;
+    const keys = async ({ name }: Run) => (await client.range(name, { ownKeys: true })).items;
+
+    it("is reloaded by SIGHUP, and keeps its key", async () => {
+      const run = await start(command, SERVER);
+      await run.number("worker");
+      await expect.poll(() => keys(run)).toHaveLength(1);
+      const before = await keys(run);
+      for (const count of [1, 2]) {
+        await run.signal("SIGHUP");
+        await run.says(new RegExp(`(reloaded.*){${count}}`, "s"));
+      }
+      expect(await keys(run)).toEqual(before);
+      await run.go();
+      expect([await run.number("exit"), run.output.match(/reloaded/g)?.length]).toEqual([3, 2]);
+    });
+
+    it("exits if its command dies of SIGHUP", async () => {
+      const run = await start(command, 'echo "worker $$."; exec sleep 600');
+      await run.number("worker");
+      await run.signal("SIGHUP");
+      expect([await run.number("exit"), await keys(run)]).toEqual([129, []]);
+    });
+  });
+
+  it("starts under elect although SIGHUP came while it was on standby", async () => {
+    const name = randomUUID();
+    const run = await client.withLock(name, async () => {
+      const standby = await start("elect", "exit 3", { args: `elect ${name}` });
+      await expect.poll(async () => (await client.range(name, { ownKeys: true })).count).toBe(2);
+      await standby.signal("SIGHUP");
+      return standby;
+    });
+    expect(await run.number("exit")).toBe(3);
+  });
+});
