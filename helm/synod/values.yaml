@@ -57,7 +57,7 @@ controller:
   # upgrades keep what `kubectl scale` has set.
   replicas: null
   # Manage the PaxosClusters of all namespaces, with a ClusterRole. If false, only those of the release namespace, with
-  # a Role. A namespace must not be managed by two releases.
+  # a Role. Two releases in one namespace share a Lease, so only one of their controllers is active.
   clusterWide: false
   # Privileges that every PaxosCluster of this controller may use. The condition Degraded names those that a cluster
   # lacks: [extraVolumes.hostPath, podSecurityContext.runAsUser]

@@ -303,6 +303,15 @@ describe.skipIf(!HAS_HELM)("monitoring (needs helm)", () => {
     }
   });
 
+  it("also monitors the controller of another release in its namespace, which can hold their Lease", () => {
+    const { labels } = only(render({ release: "other" }), "Deployment", "other-synod-controller")["spec"].template
+      .metadata;
+    const rendered = (monitor: string) => render({ values: { metrics: { [monitor]: { enabled: true } } } });
+    const { matchLabels } = only(rendered("podMonitor"), "PodMonitor", "synod-controller")["spec"].selector;
+    expect(labels).toMatchObject(matchLabels);
+    expect(only(rendered("serviceMonitor"), "Service", "synod-controller")["spec"].selector).toEqual(matchLabels);
+  });
+
   it("includes every dashboard and every rule file", () => {
     const files = (directory: string, ending: string): string[] =>
       readdirSync(join(CHART, "files", directory))

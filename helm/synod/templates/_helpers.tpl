@@ -100,6 +100,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: controller
 {{- end }}
 
+{{/* Selects the controllers of all releases. Those in one namespace share a Lease, so any of them can be the active one. */}}
+{{- define "synod.anyControllerSelector" -}}
+app.kubernetes.io/name: synod
+app.kubernetes.io/component: controller
+{{- end }}
+
 {{/* Selects the members of all clusters. */}}
 {{- define "synod.memberSelector" -}}
 app.kubernetes.io/name: synod

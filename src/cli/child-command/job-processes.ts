@@ -1,20 +1,20 @@
-// What belongs to a job: the three rules in README.md, once for synod and once for its watchdog.
+// Finds the processes that belong to a job, by the rules in README.md: once for synod and once for its watchdog.
 import { spawnSync } from "node:child_process";
 import { listProcesses, ownStat, type ProcessStat, readProc } from "./process-stat.ts";
 import { signalProcess } from "./signals.ts";
 
-/** What a search for a job's processes starts from. */
+/** The starting points of a search for a job's processes. */
 export interface JobRoots {
   /** The command's pid. Without a terminal it also names a group and a session. On one, it is null after the exit. */
   readonly command: number | null;
-  /** On a terminal, the processes of rule 1 that were found before. They may have lost SYNOD_RUN_ID and their parent. */
+  /** On a terminal, the earlier `JobProcesses.pids`. They may have lost SYNOD_RUN_ID and their parent. */
   readonly pids: readonly number[];
   /** The remembered sessions. Without a terminal, the command's is one of them from the start. */
   readonly sessions: readonly number[];
 }
 
 export interface JobProcesses {
-  /** The pids of rule 1, except those that a signal to the command's own group reaches. */
+  /** The pids of the first session, except those that a signal to the command's own group reaches. */
   readonly pids: readonly number[];
   /** The running processes that synod must wait for. Without /proc, a negative pid stands for the command's group. */
   readonly all: readonly Pick<ProcessStat, "pid" | "name">[];
@@ -107,7 +107,7 @@ find_processes() {
 }
 export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
 
-/** Finds the processes of rule 1 on a terminal with `FIND_PROCESSES`. Returns null if that fails. */
+/** Finds the first session on a terminal with `FIND_PROCESSES`. Returns null if that fails. */
 export function findWithShell({ command, pids }: JobRoots, runId: string): number[] | null {
   const script = `runId=$1 session=$2 command=$3 pids=$4 sessions= ${FIND_PROCESSES}; find_processes`;
   const args = [runId, String(ownStat()?.session ?? ""), String(command ?? ""), pids.join(" ")];

@@ -88,7 +88,7 @@ export class Job {
     return () => cleanUp.forEach((step) => step());
   }
 
-  /** Sends SIGTERM to the command's session, or to what stands for it on a terminal. */
+  /** Sends SIGTERM to the first session: the command's, or what stands for it on a terminal. */
   terminate(): void {
     this.search({ remember: true });
     this.#signalGroup("SIGTERM");

@@ -180,7 +180,7 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     const run = await start("lock --ttl 6", script);
     const worker = await run.number("worker");
     await run.signal(signal === "SIGKILL" ? signal : "SIGHUP");
-    // A stranger starts a session with the same id, once synod or its watchdog has had time to see the empty one.
+    // Another program starts a session with the same id, once synod or its watchdog has had time to see the empty one.
     const reuse = `sleep 0.5; kill -9 ${worker}; while kill -0 ${worker}; do sleep 0.1; done; sleep 1.5
       until [ "$!" = ${worker} ]; do
         kill $!; echo ${worker - 1} > /proc/sys/kernel/ns_last_pid; setsid sleep 60 > /dev/null 2>&1 &

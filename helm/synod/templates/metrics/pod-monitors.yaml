@@ -10,7 +10,7 @@ metadata:
 spec:
   selector:
     matchLabels:
-      {{- include "synod.controllerSelector" $ | nindent 6 }}
+      {{- include "synod.anyControllerSelector" $ | nindent 6 }}
   podMetricsEndpoints:
     - {port: http, path: /metrics, interval: {{ .interval }}}
 ---

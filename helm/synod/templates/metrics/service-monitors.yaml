@@ -7,7 +7,7 @@ metadata:
 spec:
   clusterIP: None
   selector:
-    {{- include "synod.controllerSelector" $ | nindent 4 }}
+    {{- include "synod.anyControllerSelector" $ | nindent 4 }}
   ports:
     - {name: http, port: 7480, targetPort: http}
 ---
