@@ -1,5 +1,4 @@
 import { Command, Option } from "commander";
-import type { Coordination } from "../client/coordination/coordination.ts";
 import { processName } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/observe-leader.ts";
 import type { Lock } from "../client/coordination/held-lock.ts";
@@ -78,8 +77,7 @@ async function campaign(
     over.abort(error);
     leadership?.lease.lose(error.message);
   };
-  const closeStatus =
-    listen === undefined ? () => {} : await serveElection(scope.coordination, name, listen, own, fail);
+  const closeStatus = listen === undefined ? () => {} : await serveElection(contest, name, listen, own, fail);
   let outcome = null as Outcome;
   const lead: Work<string, void> = async (lock, { ended }) => {
     leadership = lock;
@@ -106,7 +104,7 @@ interface OwnPlace {
  * the server.
  */
 async function serveElection(
-  coordination: Coordination,
+  { scope }: Contest,
   name: string,
   address: string,
   own: () => OwnPlace,
@@ -123,7 +121,7 @@ async function serveElection(
   });
   printNotice(`synod: GET ${server.url}/ shows the leader of ${name}.\n`);
   const follow = async (): Promise<void> => {
-    for await (const next of coordination.watchLeader(name, closed.signal)) leader = next;
+    for await (const next of scope.coordination.watchLeader(name, closed.signal)) leader = next;
   };
   follow().catch(onFailure);
   return () => {

@@ -1,6 +1,5 @@
 import { Command, Option } from "commander";
 import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
-import { wordsAfterSeparator } from "./double-dash.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
@@ -29,10 +28,7 @@ export function kvCommand(): Command {
       .addOption(
         new Option("--ttl <duration>", "delete the key after this time").argParser(parsePeriod).conflicts("lease"),
       )
-      .action(async (key, value, flags, command) => {
-        const readsInput = value === "-" && wordsAfterSeparator(command).length === 0;
-        await (await import("./kv/write.ts")).put(key, readsInput ? undefined : value, flags);
-      }),
+      .action(async (key, value, flags, command) => (await import("./kv/write.ts")).put(key, value, flags, command)),
     keyCommand("del")
       .description("delete a key, or all keys with a prefix")
       .addOption(new Option("--prefix", "delete all keys that begin with <key>, at once").conflicts("prevRevision"))

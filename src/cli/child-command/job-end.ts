@@ -24,10 +24,9 @@ const NEVER = new AbortController().signal;
 /** Step 1: waits for the job to end by itself. Resolves with false if the time limit or `interrupted` came first. */
 export async function waitForJob(job: Job, interrupted: AbortSignal): Promise<boolean> {
   if (await endsWithin(job, NOTICE_AFTER_MS, interrupted, SLOW_POLL_MS)) return true;
-  const names = interrupted.aborted ? "" : namesOf(job);
-  if (names !== "")
+  if (!interrupted.aborted)
     printNotice(
-      `synod: the command has succeeded. The lock is held until the rest of its job has ended: ${names}.\n` +
+      `synod: the command has succeeded. The lock is held until the rest of its job has ended: ${namesOf(job)}.\n` +
         "synod: to keep the success, end those processes, not synod. After five minutes synod ends them, and fails.\n" +
         "synod: the script can `wait` for a helper, end it, or start it with `setsid -f helper >/dev/null 2>&1`.\n",
     );
@@ -36,9 +35,10 @@ export async function waitForJob(job: Job, interrupted: AbortSignal): Promise<bo
 
 /** Steps 2 to 4: ends the job, and hurries if the lock is lost. Resolves once all its processes have exited. */
 export async function endJob(job: Job, lock: Pick<Lock, "lost" | "graceMs"> = { lost: NEVER, graceMs: 0 }) {
-  const hasRest = job.hasExited && !lock.lost.aborted;
-  if (hasRest && (await endsWithin(job, LAST_LINES_MS, lock.lost))) return;
-  if (hasRest) printNotice(`synod: the command has exited, so synod ends the rest of its job: ${namesOf(job)}.\n`);
+  if (job.hasExited && !lock.lost.aborted) {
+    if (await endsWithin(job, LAST_LINES_MS, lock.lost)) return;
+    printNotice(`synod: the command has exited, so synod ends the rest of its job: ${namesOf(job)}.\n`);
+  }
   if (!lock.lost.aborted || lock.graceMs > 0) job.terminate();
   if (await endsWithin(job, TERMINATE_MS, lock.lost)) return;
   if (lock.lost.aborted && (await endsWithin(job, TERMINATE_AFTER_LOSS * lock.graceMs, NEVER))) return;

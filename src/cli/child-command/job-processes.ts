@@ -5,9 +5,9 @@ import { signalProcess } from "./signals.ts";
 
 /** The starting points of a search for a job's processes. */
 export interface JobRoots {
-  /** The command's pid. Without a terminal it also names a group and a session. On one, it is null after the exit. */
+  /** The command's pid, which without a terminal also names a group and a session. Null once it names none of these. */
   readonly command: number | null;
-  /** On a terminal, the earlier `JobProcesses.pids`. They may have lost SYNOD_RUN_ID and their parent. */
+  /** `pids` of the last search. On a terminal, these stay in the job if they lose SYNOD_RUN_ID and their parent. */
   readonly pids: readonly number[];
   /** The remembered sessions. Without a terminal, the command's is one of them from the start. */
   readonly sessions: readonly number[];
@@ -16,7 +16,7 @@ export interface JobRoots {
 export interface JobProcesses {
   /** The pids of the first session, except those that a signal to the command's own group reaches. */
   readonly pids: readonly number[];
-  /** The running processes that synod must wait for. Without /proc, a negative pid stands for the command's group. */
+  /** The running processes that synod must wait for. A negative pid stands for the command's group. */
   readonly all: readonly Pick<ProcessStat, "pid" | "name">[];
   /** The sessions of the job's processes, except synod's. */
   readonly sessions: readonly number[];
@@ -24,41 +24,38 @@ export interface JobProcesses {
 
 /** Finds the processes of a job. `runId` is null unless the command shares synod's terminal. */
 export function findProcesses(roots: JobRoots, runId: string | null): JobProcesses {
+  const { command } = roots;
   const own = ownStat();
-  if (own === null) return findWithoutProc(roots, runId);
-  const table = listProcesses();
+  if (own === null && runId !== null) {
+    const pids = findWithShell(roots, runId) ?? (command === null ? [] : [command]);
+    return { pids, all: pids.map((pid) => ({ pid, name: "process" })), sessions: [] };
+  }
+  const table = own === null ? [] : listProcesses();
   const children = Map.groupBy(table, ({ parent }) => parent);
   const bySession = Map.groupBy(table, ({ session }) => session);
   const isRoot = ({ pid, session }: ProcessStat): boolean => {
-    if (runId === null) return session === roots.command;
-    if (session !== own.session) return pid === roots.command;
-    return pid === roots.command || roots.pids.includes(pid) || readProc(pid, "environ").includes(runId);
+    if (runId === null) return session === command;
+    if (pid === command) return true;
+    return session === own?.session && (roots.pids.includes(pid) || readProc(pid, "environ").includes(runId));
   };
   // A loop over a Set also visits what it adds.
   const first = new Set(table.filter(isRoot));
   if (runId !== null) for (const { pid } of first) for (const child of children.get(pid) ?? []) first.add(child);
   const job = new Set([...first, ...table.filter(({ session }) => roots.sessions.includes(session))]);
-  const sessions = new Set<number>();
+  const sessions: number[] = [];
   for (const { pid, session } of job) {
     for (const child of children.get(pid) ?? []) job.add(child);
-    if (session === own.session || sessions.has(session)) continue;
-    sessions.add(session);
+    if (session === own?.session || sessions.includes(session)) continue;
+    sessions.push(session);
     for (const other of bySession.get(session) ?? []) job.add(other);
   }
-  const isInGroup = ({ group }: ProcessStat): boolean => group === (runId === null ? roots.command : own.group);
-  return {
-    pids: [...first].filter((each) => runId !== null || !isInGroup(each)).map(({ pid }) => pid),
-    all: [...job].filter((each) => each.isRunning && (isInGroup(each) || signalProcess(each.pid, 0) === "sent")),
-    sessions: [...sessions],
-  };
-}
-
-function findWithoutProc(roots: JobRoots, runId: string | null): JobProcesses {
-  const command = roots.command === null ? [] : [runId === null ? -roots.command : roots.command];
-  const listed = runId === null ? null : findWithShell(roots, runId);
-  const pids = listed ?? command.filter((pid) => signalProcess(pid, 0) !== "gone");
-  const all = pids.map((pid) => ({ pid, name: pid < 0 ? "process group" : "process" }));
-  return { pids: runId === null ? [] : pids, all, sessions: [] };
+  const isInGroup = ({ group }: ProcessStat): boolean => group === (runId === null ? command : own?.group);
+  const pids = [...first].filter((each) => runId !== null || !isInGroup(each)).map(({ pid }) => pid);
+  const all = [...job].filter((each) => each.isRunning && (isInGroup(each) || signalProcess(each.pid, 0) === "sent"));
+  // Signal 0 finds the command's group even if /proc is missing, or hides its processes, as `hidepid` can.
+  if (runId !== null || command === null || table.some(isInGroup) || signalProcess(-command, 0) === "gone")
+    return { pids, all, sessions };
+  return { pids, all: [...all, { pid: -command, name: "process group" }], sessions: [...sessions, command] };
 }
 
 /**

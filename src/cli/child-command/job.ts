@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { printNotice } from "../output.ts";
 import { commandEnvironment } from "./environment.ts";
 import { findProcesses, type JobProcesses, type JobRoots } from "./job-processes.ts";
-import { exitCodeOf, onSignals, onStopSignal, onUserSignal, reloadSignals, signalProcess } from "./signals.ts";
-import { isInForeground, runIdVariable } from "./terminal.ts";
+import { exitCodeOf, onSignals, onStopSignal, reloadSignals, signalProcess, USER_SIGNALS } from "./signals.ts";
+import { isInForeground } from "./terminal.ts";
 
 /** How often a remembered session is checked. Once it is empty, the system may give its id to another program. */
 const FORGET_MS = 500;
@@ -32,7 +32,9 @@ export class Job {
     this.#runId = runId;
     this.#onRoots = onRoots;
     const [program = "", ...args] = command;
-    const env = { ...commandEnvironment(), ...variables, ...(runId !== null && runIdVariable(runId)) };
+    const env: NodeJS.ProcessEnv = { ...commandEnvironment(), ...variables };
+    // Keep the run id of an outer synod, whose lock covers this command too.
+    if (runId !== null) env["SYNOD_RUN_ID"] = `${env["SYNOD_RUN_ID"] ?? ""} ${runId}`.trim();
     this.exitCode = new Promise<number>((resolve, reject) => {
       this.#child = spawn(program, args, { env, detached: runId === null, stdio: "inherit" });
       this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "SIGKILL")));
@@ -51,8 +53,12 @@ export class Job {
   }
 
   get #roots(): JobRoots {
-    const command = this.#runId !== null && this.hasExited ? null : (this.#child?.pid ?? null);
-    return { command, pids: this.#pids, sessions: this.#sessions };
+    const pid = this.#child?.pid ?? Number.NaN;
+    // The system reuses the command's pid only once its session is empty, which a paused synod may not have seen.
+    const isReused = this.hasExited && signalProcess(pid, 0) !== "gone";
+    const sessions = this.#sessions.filter((session) => session !== pid || !isReused);
+    const isValid = this.#runId === null ? sessions.includes(pid) : !this.hasExited;
+    return { command: isValid ? pid : null, pids: this.#pids, sessions };
   }
 
   /** Finds the job's processes, and forgets the sessions that are empty. It adds new ones only with `remember`. */
@@ -83,7 +89,7 @@ export class Job {
         if (!isKeyPress) for (const pid of this.#pids) signalProcess(pid, signal);
       }),
       onSignals(reloadSignals, (signal) => this.#signalGroup(signal)),
-      onUserSignal((signal) => this.#child?.kill(signal)),
+      onSignals(USER_SIGNALS, (signal) => this.#child?.kill(signal)),
     ];
     return () => cleanUp.forEach((step) => step());
   }
@@ -95,17 +101,22 @@ export class Job {
     for (const pid of this.#pids) signalProcess(pid, "SIGTERM");
   }
 
-  /** Sends a signal to the whole job. Its group is stopped during the search. Returns whether any process was left. */
+  /**
+   * Sends a signal to the whole job. Its group is stopped during the search. Returns whether any process was left. A
+   * group that /proc does not show counts only if it may not be signaled, because it could consist of zombies.
+   */
   signalAll(signal: "SIGSTOP" | "SIGKILL"): boolean {
     this.#signalGroup("SIGSTOP");
-    const all = this.search({ remember: true });
-    for (const { pid } of all) signalProcess(pid, signal);
+    const left = this.search({ remember: true }).filter(
+      ({ pid }) => signalProcess(pid, signal) === "denied" || pid > 0,
+    );
     this.#signalGroup(signal);
-    return all.length > 0;
+    return left.length > 0;
   }
 
   /** Signals the command's own process group. On a terminal it has none. */
   #signalGroup(signal: NodeJS.Signals): void {
-    if (this.#runId === null && this.#child?.pid !== undefined) signalProcess(-this.#child.pid, signal);
+    const { command } = this.#roots;
+    if (this.#runId === null && command !== null) signalProcess(-command, signal);
   }
 }

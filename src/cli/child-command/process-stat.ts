@@ -39,10 +39,16 @@ export function ownStat(): ProcessStat | null {
   return stat?.pid === process.pid ? stat : null;
 }
 
-/** All processes. It lists /proc twice, because a process can start another and exit while the first list is read. */
+/**
+ * All processes. One that has exited since /proc was listed may have started another first, so /proc is then listed
+ * again, up to 20 times.
+ */
 export function listProcesses(): ProcessStat[] {
   const stats = new Map<string, ProcessStat | null>();
-  for (let pass = 0; pass < 2; pass++)
-    for (const name of readdirSync("/proc")) if (/^\d+$/.test(name) && !stats.has(name)) stats.set(name, statOf(name));
+  for (let pass = 0; pass < 20; pass++) {
+    const added = readdirSync("/proc").filter((name) => /^\d+$/.test(name) && !stats.has(name));
+    for (const name of added) stats.set(name, statOf(name));
+    if (added.every((name) => stats.get(name)?.isRunning === true)) break;
+  }
   return [...stats.values()].filter((stat) => stat !== null);
 }

@@ -5,7 +5,7 @@ import { hasControllingTerminal, ignoredSignals } from "../../base/system/nohup.
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
 
 /** The signals whose meaning each program defines for itself, such as "reopen the log". */
-const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
+export const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
 
 export type StopSignal = (typeof STOP_SIGNALS)[number];
 
@@ -31,14 +31,9 @@ export function onStopSignal(listener: (signal: StopSignal) => void): () => void
   return onSignals(signals, listener);
 }
 
-/** Like `onStopSignal`, for SIGUSR1 and SIGUSR2. */
-export function onUserSignal(listener: (signal: NodeJS.Signals) => void): () => void {
-  return onSignals(USER_SIGNALS, listener);
-}
-
 /** Ignores SIGUSR1, on which Node.js would open a debugger to all local users, and SIGUSR2, on which it would exit. */
 export function ignoreUserSignals(): void {
-  onUserSignal(() => {});
+  onSignals(USER_SIGNALS, () => {});
 }
 
 /** Like `onStopSignal`, for the given signals. */

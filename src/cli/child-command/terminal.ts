@@ -19,11 +19,6 @@ export function terminalRunId(): string | null {
   return findWithShell({ command: process.pid, pids: [], sessions: [] }, runId)?.includes(process.pid) ? runId : null;
 }
 
-/** The command's SYNOD_RUN_ID. It keeps the run id of an outer synod, whose lock covers this command too. */
-export function runIdVariable(runId: string): Record<string, string> {
-  return { SYNOD_RUN_ID: `${process.env["SYNOD_RUN_ID"] ?? ""} ${runId}`.trim() };
-}
-
 /** Whether the terminal sends its Ctrl-C to synod's group. */
 export function isInForeground(): boolean {
   const stat = statOf("self");

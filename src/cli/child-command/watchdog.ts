@@ -6,37 +6,46 @@ import { ownStat } from "./process-stat.ts";
 import { signalProcess } from "./signals.ts";
 
 /**
- * Reads synod's lines: `job:COMMAND:PIDS:SESSIONS` names the job, and `timer:SECONDS` sets the time at which it is
- * killed. Answers once that timer is running. EOF means that synod has died. It prints what `signal_job` must do.
+ * Turns synod's lines into events for `signal_job`. `job:COMMAND:PIDS:SESSIONS` names the job. `timer:SECONDS` sets the
+ * time at which the job is killed, and is answered once that timer is running. EOF means that synod has died.
  *
- * A timer signals the command's group by itself, because a search can hang. ALRM cancels it. The trap makes a canceled
- * timer wait for its `sleep`. Otherwise each renewal would orphan a process, which PID 1 of a container may never
- * reap.
+ * A search can be slow or hang. So a timer stops the command's group and descendants by itself, without `grep` and
+ * `awk`. It kills them only after 5 s, because the search needs them to find their sessions. A search that still runs a
+ * minute later is given up.
+ *
+ * ALRM cancels a timer. The trap makes a canceled timer wait for its `sleep`. Otherwise each renewal would orphan a
+ * process, which PID 1 of a container may never reap.
  */
 const RUN_TIMERS = `
+signal_tree() {
+  for file in /proc/$2/task/*/children; do
+    children=; read -r children < "$file"; for child in $children; do signal_tree "$1" "$child"; done
+  done
+  kill -s "$1" "$2"
+}
+signal_command() { signal_group STOP && [ -n "$session" ] && signal_tree "$1" "$command"; signal_group "$1"; }
 run_timers() {
   while IFS=: read -r event value rest; do
     if [ "$event" = job ]; then command=$value; echo "job:$value:$rest"; continue; fi
     [ -z "$timer" ] || kill -s ALRM "$timer"
-    (trap exit ALRM; sleep "$value"; trap '' ALRM; signal_group STOP; echo kill; sleep 0.5; signal_group KILL) &
-    timer=$!
-    echo >&3
+    (trap exit ALRM; sleep "$value"; trap '' ALRM; echo kill; signal_command STOP; sleep 5; signal_command KILL) &
+    timer=$!; echo >&3
   done
   echo terminate
   while sleep 1; do echo search; done &
-  wait $timer; sleep 10; kill -s KILL 0
+  wait $timer; sleep 60; kill -s KILL 0
 }`;
 
 /**
  * Takes the steps 3 and 4 of `job-end.ts`. After synod's death it searches each second, to forget empty sessions, and
- * to end the watchdog once the job has ended.
+ * to end the watchdog once the job has ended. SIGTERM waits half a second for the search, with the group stopped.
  *
  * synod can die after it has started the command, and before it has named the job. On Linux, `search` then finds the
  * command by the lock's key in its environment. $id is the random end of that key.
  */
 const SIGNAL_JOB = `
 search() {
-  if [ -z "$command$runId" ]; then
+  if [ -z "$isNamed$command$runId" ]; then
     command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)) sessions=$command
   fi
   found=$(find_processes) && [ -n "$found" ] || return
@@ -46,16 +55,15 @@ terminate_group() { signal_group TERM; signal_group CONT; }
 signal_job() {
   while IFS=: read -r event value rest; do
     case $event in
-      job) command=$value pids=\${rest%:*} sessions=\${rest#*:} ;;
+      job) isNamed=yes command=$value pids=\${rest%:*} sessions=\${rest#*:} ;;
       terminate)
         signal_group STOP
         (sleep 0.5; terminate_group) & fallback=$!
         search && kill -s TERM $pids
         kill -s KILL $fallback && terminate_group ;;
       kill)
-        signal_group STOP
         for signal in STOP KILL KILL KILL KILL; do search; [ -n "$all" ] || break; kill -s $signal $all; done
-        signal_group KILL ;;
+        signal_command KILL ;;
       search) before=$all; search && [ -z "$before$all" ] && ! signal_group 0 && kill -s KILL 0 ;;
     esac
   done
@@ -64,7 +72,7 @@ signal_job() {
 /** The script talks to synod on descriptor 3. It works in the background, so that it is no part of an outer job. */
 const SCRIPT = `
 trap '' HUP INT QUIT TERM PIPE USR1 USR2
-id=$1 runId=$2 session=$3 timer= command= pids= sessions= all=
+id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= all=
 ${FIND_PROCESSES}
 signal_group() { [ -z "$runId" ] && for group in $command; do kill -s "$1" -- "-$group"; done; }
 ${RUN_TIMERS}

@@ -6,6 +6,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { writable } from "../../client/own-keys.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
+import { wordsAfterSeparator } from "../double-dash.ts";
 import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
 import { clusterOf, type WriteFlags, writeOptionsOf } from "./calls.ts";
@@ -22,10 +23,12 @@ export async function put(
   name: string,
   text: string | undefined,
   flags: WriteFlags & { readonly ttl?: number; readonly lease?: LeaseId },
+  command: Command,
 ): Promise<void> {
   const { endpoint, ttl, lease = NO_LEASE } = flags;
   const [key, options] = [writable(keyOf(name)), writeOptionsOf(flags)];
-  const value = text === undefined ? await readValue() : Buffer.from(text);
+  const readsInput = text === undefined || (text === "-" && wordsAfterSeparator(command).length === 0);
+  const value = readsInput ? await readValue() : Buffer.from(text);
   const ttlMs = ttl === undefined ? undefined : checkTtl(toMs(ttl), "--ttl in milliseconds");
   await using raw = connectRaw(endpoint);
   print(await raw.writeKey({ type: "put", key, value, lease, ttlMs }, options), flags);

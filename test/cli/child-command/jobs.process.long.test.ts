@@ -1,15 +1,17 @@
 // The rules in src/cli/child-command/README.md, with the programs that real scripts call. `su` needs root.
 import { execFileSync } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { readProc } from "../../../src/cli/child-command/process-stat.ts";
 import { signalProcess } from "../../../src/cli/child-command/signals.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { type Cluster, startCluster } from "../../../src/local/testing/index.ts";
-import { isAlive, Scratch } from "../../harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
+import { isAlive, Program, Scratch } from "../../harness/program.ts";
 import { tcpProxy } from "../../support/tcp-proxy.ts";
 import { JobRun, type JobSetup, SESSIONS } from "./start-job.ts";
 
@@ -175,24 +177,53 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     await expect.poll(() => isAlive(worker)).toBe(false);
   });
 
-  it.each(["SIGTERM", "SIGSTOP", "SIGKILL"] as const)("forgets an empty session before %s", async (signal) => {
-    const script = `trap : HUP; trap '' TERM; setsid -w sh -c "$WORKER" & while :; do read < go && exit 3; done`;
-    const run = await start("lock --ttl 6", script);
-    const worker = await run.number("worker");
-    await run.signal(signal === "SIGKILL" ? signal : "SIGHUP");
-    // Another program starts a session with the same id, once synod or its watchdog has had time to see the empty one.
-    const reuse = `sleep 0.5; kill -9 ${worker}; while kill -0 ${worker}; do sleep 0.1; done; sleep 1.5
-      until [ "$!" = ${worker} ]; do
-        kill $!; echo ${worker - 1} > /proc/sys/kernel/ns_last_pid; setsid sleep 60 > /dev/null 2>&1 &
-      done; echo "worker $!."`;
-    await new JobRun({
-      args: `register ${randomUUID()} here`,
-      script: reuse,
-      endpoint: cluster.endpoints.join(),
-    }).number("exit");
-    if (signal === "SIGTERM") await run.go();
-    if (signal === "SIGSTOP") await run.signal(signal);
-    expect(await client.withLock(run.name, () => isAlive(worker))).toBe(true);
+  describe("whose session has become empty", () => {
+    /** Kills a session's last process, and has another program start a session with the same id 1.5 s later. */
+    async function reuseSession(id: number, lastPid = id): Promise<void> {
+      const script = `sleep 0.5; kill -9 ${lastPid}; while kill -0 ${lastPid}; do sleep 0.1; done; sleep 1.5
+        until [ "$!" = ${id} ]; do
+          kill $!; echo ${id - 1} > /proc/sys/kernel/ns_last_pid; setsid sleep 60 > /dev/null 2>&1 &
+        done`;
+      await new Program(["bash", "-c", script]).ended;
+      onTestFinished(() => void signalProcess(id, "SIGKILL"));
+    }
+
+    it.each(["a failure", "SIGSTOP", "SIGKILL"] as const)(
+      "spares the next user of that id after %s",
+      async (signal) => {
+        const script = `trap : HUP; trap '' TERM; setsid -w sh -c "$WORKER" & while :; do read < go && exit 3; done`;
+        const run = await start("lock --ttl 6", script);
+        const worker = await run.number("worker");
+        await run.signal(signal === "SIGKILL" ? signal : "SIGHUP");
+        await reuseSession(worker);
+        if (signal === "a failure") await run.go();
+        if (signal === "SIGSTOP") await run.signal(signal);
+        expect(await client.withLock(run.name, () => isAlive(worker))).toBe(true);
+      },
+    );
+
+    it("spares the next user of the command's pid, although synod was paused meanwhile", async () => {
+      const run = await start("lock --ttl 60", 'sleep 600 & echo "worker $!. command $$"');
+      await run.says(/has succeeded/);
+      const command = Number(/command (\d+)/.exec(run.output)?.[1]);
+      await run.signal("SIGSTOP");
+      await reuseSession(command, await run.number("worker"));
+      await run.signal("SIGCONT");
+      expect([await run.number("exit"), isAlive(command)]).toEqual([0, true]);
+    });
+  });
+
+  it("keeps its lock while each process starts the next one and exits", async () => {
+    const relay =
+      'relay() { if [ $1 = 0 ]; then touch done; else relay $(($1 - 1)) & fi; }; echo "worker $$."; relay 400';
+    const run = await start("lock", relay);
+    await run.number("worker");
+    expect(await client.withLock(run.name, () => existsSync(join(run.directory, "done")))).toBe(true);
+  });
+
+  it("ends under a synod that is PID 1 and has no /proc of its own", async () => {
+    const env = { SYNOD: `unshare --pid --fork ${process.execPath} ${MAIN}` };
+    expect(await (await start("lock", "sleep 600 & exit 3", { env })).number("exit")).toBe(3);
   });
 
   describe("whose command has succeeded, and has left a helper", () => {
@@ -255,23 +286,53 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     await expect.poll(() => run.processes().length).toBe([run.child.pid, await run.number("neighbor")].length);
   });
 
-  it.each(["grep", "awk"].flatMap((tool) => ["fails", "hangs"].map((how) => ({ tool, how }))))(
-    "has no worker in the command's group when a rival gets its lock, if $tool $how",
-    async ({ tool, how }) => {
+  describe.each([
+    { tool: "grep", how: "fails", script: "exit 127" },
+    { tool: "grep", how: "hangs", script: "exec sleep 600" },
+    { tool: "awk", how: "fails", script: "exit 127" },
+    { tool: "awk", how: "hangs", script: "exec sleep 600" },
+  ])("if $tool $how", ({ tool, script }) => {
+    it("works no more when a rival gets its lock, and then ends", async () => {
       const path = scratch.directory();
-      writeFileSync(join(path, tool), `#!/bin/sh\n${how === "hangs" ? "exec sleep 600" : "exit 127"}`, { mode: 0o755 });
+      writeFileSync(join(path, tool), `#!/bin/sh\n${script}`, { mode: 0o755 });
       const env = { PATH: `${path}:${process.env["PATH"]}` };
-      await forAll(Object.fromEntries(ENDINGS.map((each) => [each.ending, each])), async ({ cause }) => {
-        const run = await start("lock --ttl 6", 'sh -c "$WORKER" & read < go; exit 3', { env });
-        const worker = await run.number("worker");
-        await cause(run);
-        const isStopped = (): boolean => / T /.test(readFileSync(`/proc/${worker}/stat`, "utf8"));
-        const isIdle = await client.withLock(run.name, () => !isAlive(worker) || isStopped());
-        await expect.poll(() => isAlive(worker)).toBe(false);
-        return isIdle;
-      });
-    },
-  );
+      const cases = [
+        ...ENDINGS.map(({ ending, cause }) => [ending, { cause, line: KINDS["an orphan"] }]),
+        ...(["su", "an inner synod"] as const).map((kind) => [
+          `SIGSTOP with ${kind}`,
+          { cause: (run: Run) => run.signal("SIGSTOP"), line: KINDS[kind] },
+        ]),
+      ];
+      await forAll<{ cause: (run: Run) => unknown; line: string }>(
+        Object.fromEntries(cases),
+        async ({ cause, line }) => {
+          const run = await start("lock --ttl 6", `{ ${line}; } & read < go; exit 3`, { env });
+          const worker = await run.number("worker");
+          await cause(run);
+          const isIdle = await client.withLock(
+            run.name,
+            () => !isAlive(worker) || / T /.test(readProc(worker, "stat")),
+          );
+          await expect.poll(() => isAlive(worker)).toBe(false);
+          return isIdle;
+        },
+      );
+    });
+  });
+
+  it("keeps its lock and ends in time among 3,000 other processes", async () => {
+    const script = "for each in $(seq 3000); do sleep 600 & done; echo started; wait";
+    const others = new Program(["sh", "-c", script], {}, scratch.directory(), { detached: true });
+    onTestFinished(() => void signalProcess(-Number(others.child.pid), "SIGKILL"));
+    await others.says(/started/);
+    for (const session of ["without a terminal", "on a terminal"] as const) {
+      const healthy = await start("lock --ttl 2", "sleep 4 &", { session });
+      expect(await healthy.number("exit")).toBe(0);
+      const { su } = await startWorkers({ su: SU }, { session });
+      await su?.signal("SIGSTOP");
+      expect(await endsBeforeRival(su as Run)).toBe(true);
+    }
+  });
 
   describe.each(["elect", "register"])("under %s", (command) => {
     const SERVER = `trap 'echo reloaded' HUP; echo "worker $$."; while :; do read < go && exit 3; done`;
