@@ -87,7 +87,10 @@ describe.runIf(process.platform === "linux")("when its terminal closes", () => {
   });
 });
 
-it.each(COMMANDS)("without a terminal, synod $args stops on SIGHUP", async ({ args, ready }) => {
+// For `elect` and `register`, SIGHUP is a reload, which `child-command/jobs` tests.
+const STOPPED_BY_SIGHUP = COMMANDS.filter(({ args }) => !/^(elect|register)/.test(args));
+
+it.each(STOPPED_BY_SIGHUP)("without a terminal, synod $args stops on SIGHUP", async ({ args, ready }) => {
   const line = `exec nohup "${process.execPath}" "${MAIN}" ${args}`;
   const program = new Program(["sh", "-c", line], await variables(), scratch.directory(), { detached: true });
   scratch.onClean(async () => program.child.kill());

@@ -69,12 +69,15 @@ signal_job() {
   done
 }`;
 
-/** The script talks to synod on descriptor 3. It works in the background, so that it is no part of an outer job. */
+/**
+ * The script talks to synod on descriptor 3. It works in the background, so that it is no part of an outer job.
+ * `signal_group` has no `--`, because BusyBox's `kill` fails with it.
+ */
 const SCRIPT = `
 trap '' HUP INT QUIT TERM PIPE USR1 USR2
 id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= all=
 ${FIND_PROCESSES}
-signal_group() { [ -z "$runId" ] && for group in $command; do kill -s "$1" -- "-$group"; done; }
+signal_group() { [ -z "$runId" ] && for group in $command; do kill "-$1" "-$group"; done; }
 ${RUN_TIMERS}
 ${SIGNAL_JOB}
 run_timers <&3 | signal_job &`;

@@ -117,7 +117,7 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     it("keeps its lock after a success until gzip has written the whole archive", async () => {
       const dump = join(scratch.directory(), "dump");
       writeFileSync(dump, randomBytes(15_000_000));
-      const script = `tee >(gzip | { cat > part; sleep 2; mv part out.gz; }) < ${dump} | sha256sum; echo "worker $$."`;
+      const script = `tee >(exec > part; gzip; sleep 2; mv part out.gz) < ${dump} | sha256sum; echo "worker $$."`;
       const run = await start("lock --once-in 3600", script, { session });
       await run.number("worker");
       const archive = await client.withLock(run.name, () => readFileSync(join(run.directory, "out.gz")));
