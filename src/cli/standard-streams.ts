@@ -14,6 +14,7 @@ const AGAIN_MS = 20;
  * is an exception to our use of only documented APIs.
  */
 export function openOnFirstUse(name: "stdout" | "stderr", onError: (error: NodeJS.ErrnoException) => void): void {
+  // Keep Node.js's getter without calling it: reading `original.stream` opens the stream.
   const original = Object.create(null, { stream: Object.getOwnPropertyDescriptor(process, name) ?? {} });
   const open = (): Writable => {
     if (name === "stderr") return isatty(2) ? original.stream : descriptorStream(2);
