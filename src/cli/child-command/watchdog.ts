@@ -23,7 +23,7 @@ signal_tree() {
   done
   kill -s "$1" "$2"
 }
-signal_command() { signal_group STOP && [ -n "$session" ] && signal_tree "$1" "$command"; signal_group "$1"; }
+signal_command() { [ "$runId" ] || signal_group STOP && [ "$session" ] && signal_tree $1 "$command"; signal_group $1; }
 run_timers() {
   while IFS=: read -r event value rest; do
     if [ "$event" = job ]; then command=$value; echo "job:$value:$rest"; continue; fi
@@ -39,6 +39,7 @@ run_timers() {
 /**
  * Takes the steps 3 and 4 of `job-end.ts`. After synod's death it searches each second, to forget empty sessions, and
  * to end the watchdog once the job has ended. SIGTERM waits half a second for the search, with the group stopped.
+ * SIGKILL takes several rounds, because a process can start another between a search and the signal.
  *
  * synod can die after it has started the command, and before it has named the job. On Linux, `search` then finds the
  * command by the lock's key in its environment. $id is the random end of that key.

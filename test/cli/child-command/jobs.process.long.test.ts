@@ -95,6 +95,14 @@ async function endsBeforeRival(run: Run): Promise<boolean> {
   return await client.withLock(run.name, () => !isAlive(worker));
 }
 
+/** Like `endsBeforeRival` for a slow search, during which the worker is only stopped. It must end afterward. */
+async function stopsBeforeRival(run: Run): Promise<boolean> {
+  const worker = await run.number("worker");
+  const isIdle = await client.withLock(run.name, () => / T /.test(readProc(worker, "stat")) || !isAlive(worker));
+  await expect.poll(() => isAlive(worker)).toBe(false);
+  return isIdle;
+}
+
 describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job", () => {
   describe.each(SESSIONS)("%s", (session) => {
     it.each(ENDINGS)("has ended when a rival gets its lock after $ending", async ({ cause, code }) => {
@@ -307,20 +315,15 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
         Object.fromEntries(cases),
         async ({ cause, line }) => {
           const run = await start("lock --ttl 6", `{ ${line}; } & read < go; exit 3`, { env });
-          const worker = await run.number("worker");
+          await run.number("worker");
           await cause(run);
-          const isIdle = await client.withLock(
-            run.name,
-            () => !isAlive(worker) || / T /.test(readProc(worker, "stat")),
-          );
-          await expect.poll(() => isAlive(worker)).toBe(false);
-          return isIdle;
+          return await stopsBeforeRival(run);
         },
       );
     });
   });
 
-  it("keeps its lock and ends in time among 3,000 other processes", async () => {
+  it("keeps its lock, and stops working in time, among 3,000 other processes", async () => {
     const script = "for each in $(seq 3000); do sleep 600 & done; echo started; wait";
     const others = new Program(["sh", "-c", script], {}, scratch.directory(), { detached: true });
     onTestFinished(() => void signalProcess(-Number(others.child.pid), "SIGKILL"));
@@ -330,7 +333,7 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
       expect(await healthy.number("exit")).toBe(0);
       const { su } = await startWorkers({ su: SU }, { session });
       await su?.signal("SIGSTOP");
-      expect(await endsBeforeRival(su as Run)).toBe(true);
+      expect(await stopsBeforeRival(su as Run)).toBe(true);
     }
   });
 
