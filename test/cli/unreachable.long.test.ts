@@ -38,7 +38,7 @@ const COMMANDS: readonly (readonly [string, string, RegExp])[] = [
   ["kv export", "p/", /exportedKeys/],
   ["kv import", "export --yes", /Imported/],
   ["kv history", "p/", /p\/a/],
-  ["kv revert", "p/ --revision 999999 --yes", /FUTURE_REVISION|999999/],
+  ["kv revert", "p/ --revision 999999 --yes --directory reverts-PORT", /FUTURE_REVISION|999999/],
   ["watch", "p/ --current", /hello/],
   ["compact", "999999", /FUTURE_REVISION/],
   ["lock", "job -- echo ran", /^ran/m],
