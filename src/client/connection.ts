@@ -118,6 +118,8 @@ export class ClientConnection {
   /** How many bytes had arrived when the last ping was sent; null before the first. */
   #pingedAtBytes: number | null = null;
   #probesSincePing = 0;
+  /** `#batchNumber` at each of the last `PROBES_PER_PING` probes, oldest first. It dates requests without a clock. */
+  readonly #batchNumbersAtProbes = Array.from({ length: PROBES_PER_PING }, () => 0);
   /** Set when the member announced that it is stopping. It has not executed the requests that it left unanswered. */
   #stopping: SynodError | null = null;
   #denial: SynodError | null = null;
@@ -171,6 +173,12 @@ export class ClientConnection {
   /** Number of requests without a response. */
   get outstanding(): number {
     return this.#pending.size;
+  }
+
+  /** Whether a request has had no response for `PROBES_PER_PING` calls of `probe`, which is about a second. */
+  get isOverdue(): boolean {
+    const [oldest] = this.#pending.values();
+    return oldest !== undefined && oldest.batch < (this.#batchNumbersAtProbes[0] as number);
   }
 
   /** The size of the writes without a response. */
@@ -233,6 +241,8 @@ export class ClientConnection {
    */
   probe(patience = PROBES_PER_PING): void {
     if (!this.isOpen) return;
+    this.#batchNumbersAtProbes.shift();
+    this.#batchNumbersAtProbes.push(this.#batchNumber);
     const { bytesRead } = this.#stream as Socket;
     this.#probesSincePing += 1;
     const isDue = this.#probesSincePing >= patience;

@@ -7,6 +7,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import type { Credentials } from "../security/credentials/credentials.ts";
 import { backOffMs, nextLimitMs } from "../base/time/back-off.ts";
 import { connectLimitMs } from "./connect-timeouts.ts";
+import { ReadinessCheck } from "./readiness-check.ts";
 
 /** The pause after a connection has failed. If all endpoints are slow, it grows with their connect timeouts. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };
@@ -27,8 +28,8 @@ const EXTRA_DENIALS = 3;
 /** The client that a connector serves. */
 export interface ConnectorOwner {
   readonly events: Events;
-  /** Called whenever a connection opens. */
-  readonly onUp: () => void;
+  /** Called whenever a connection opens, and when a request of the connector has made room on it. */
+  readonly onCanSend: () => void;
   /** Whether a watch is open, or a call that somebody waits for. */
   readonly isNeeded: () => boolean;
   readonly credentials: Credentials | false | undefined;
@@ -40,9 +41,19 @@ export interface ConnectorOwner {
   readonly onMoved: (from: string, to: string) => void;
 }
 
+/** An attempt to connect. */
+interface Attempt {
+  /** The index of its endpoint. */
+  readonly index: number;
+  readonly startMs: number;
+  /** Whether it seeks a ready member in place of the current one. If it finds none, the client stays where it is. */
+  readonly seeksReadyMember: boolean;
+}
+
 /**
  * Keeps a connection to one of several endpoints, and fails over to the next one when it breaks. If an endpoint is slow
- * to connect, tries the next ones in parallel, and uses the first connection that opens.
+ * to connect, tries the next ones in parallel, and uses the first connection that opens. It also leaves a member that
+ * cannot serve, such as one that is cut off from its peers, as soon as it finds a ready one.
  */
 export class Connector {
   readonly #urls: readonly string[];
@@ -61,8 +72,10 @@ export class Connector {
   #attempts = 0;
   /** The connection in use. It may have just closed. */
   #chosen: ClientConnection | null = null;
-  /** The attempts in progress, each with the index of its endpoint. */
-  readonly #opening = new Map<ClientConnection, { readonly index: number; readonly startMs: number }>();
+  /** The check of the member behind `#chosen`. */
+  #readiness: ReadinessCheck | null = null;
+  /** The attempts in progress. */
+  readonly #opening = new Map<ClientConnection, Attempt>();
   /** How long the next attempt at each endpoint may take. */
   readonly #limitsMs: number[];
   #silenceMs = SILENCE.firstMs;
@@ -99,10 +112,11 @@ export class Connector {
 
   /**
    * Call this if the member is not serving requests. New requests go to the next endpoint; outstanding ones can still
-   * be answered.
+   * be answered. With a single endpoint they stay, until that endpoint leads to a ready member, as a Service can.
    */
   abandon(connection: ClientConnection): void {
-    if (connection !== this.#chosen || this.#urls.length === 1) return;
+    if (connection !== this.#chosen) return;
+    if (this.#urls.length === 1) return this.#readiness?.refused();
     this.#chosen = null;
     this.lastFailure = `${connection.url}: the member serves no requests`;
     connection.retire();
@@ -129,6 +143,14 @@ export class Connector {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
       return;
     }
+    this.#dial({ seeksReadyMember: false });
+    this.#cancelDelay();
+    if (this.#opening.size < this.#urls.length)
+      this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
+  }
+
+  /** Starts one attempt to connect, at the next endpoint. */
+  #dial({ seeksReadyMember }: Pick<Attempt, "seeksReadyMember">): void {
     // Each endpoint gets one attempt at a time, so that a silent one cannot crowd out the others.
     const busy = Array.from(this.#opening.values(), ({ index }) => index);
     if (busy.length === this.#urls.length) return;
@@ -146,16 +168,33 @@ export class Connector {
       },
       { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },
     );
-    this.#opening.set(connection, { index, startMs: this.#clock.nowMs() });
+    this.#opening.set(connection, { index, startMs: this.#clock.nowMs(), seeksReadyMember });
     this.#all.add(connection);
-    this.#cancelDelay();
-    if (this.#opening.size < this.#urls.length)
-      this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
   }
 
   /** Starts to open a replacement for `connection`. Calls keep using the old connection until the new one is open. */
   #replace(connection: ClientConnection): void {
     if (connection === this.#chosen && !this.#closed) this.#connect();
+  }
+
+  /** Acts on the answer of the member behind `connection` to its `ReadinessCheck`. */
+  #checked(connection: ClientConnection, isReady: boolean): void {
+    if (connection !== this.current || this.#closed) return;
+    if (isReady) {
+      // Close the earlier connections that still hold up requests, so that the client repeats those requests here.
+      for (const old of this.#all)
+        if (old !== connection && old.isOverdue) old.cut("the client moved to another member");
+    } else if (this.#opening.size === 0 || this.#owner.isNeeded()) {
+      // Dial even if no call is open, because one with a short timeout has ended by now, and the next would fail too.
+      // But then let no attempts overlap, which would keep an idle process from exiting.
+      this.#dial({ seeksReadyMember: true });
+    }
+    this.#owner.onCanSend();
+  }
+
+  /** Whether `connection` is an attempt that the client can do without, because its current connection is still open. */
+  #isOptional(connection: ClientConnection): boolean {
+    return this.#opening.get(connection)?.seeksReadyMember === true && this.current !== null;
   }
 
   /** Returns how long the attempt took, or null if it had ended before. */
@@ -169,6 +208,7 @@ export class Connector {
   }
 
   #opened(connection: ClientConnection): void {
+    if (this.#isOptional(connection) && !connection.greeting.isReady) return connection.cut("the member is not ready");
     if (!this.#cluster.takes(connection.greeting))
       return connection.cut("the member does not serve this client's cluster");
     this.#silenceMs = nextLimitMs(SILENCE, this.#endAttempt(connection) ?? 0);
@@ -178,6 +218,7 @@ export class Connector {
     this.#wasAdmitted = true;
     const replaced = this.#chosen;
     this.#chosen = connection;
+    this.#readiness = new ReadinessCheck(connection, (isReady) => this.#checked(connection, isReady));
     replaced?.retire();
     connection.unref();
     const slower = [...this.#opening.keys()];
@@ -186,7 +227,7 @@ export class Connector {
     this.#isDown = false;
     this.#waitedMs = 0;
     this.#owner.events.emit("connected", { endpoint: new URL(connection.url.replace("ws", "http")).origin });
-    this.#owner.onUp();
+    this.#owner.onCanSend();
   }
 
   #connectLater(): void {
@@ -209,9 +250,10 @@ export class Connector {
 
   #lost(connection: ClientConnection, reason: string): void {
     this.#all.delete(connection);
+    const wasOptional = this.#isOptional(connection);
     const wasOpening = this.#endAttempt(connection) !== null;
     const wasChosen = connection === this.#chosen;
-    if (wasOpening || wasChosen) {
+    if ((wasOpening && !wasOptional) || wasChosen) {
       this.lastFailure = `${connection.url}: ${reason}`;
       if (wasChosen) this.#chosen = null;
       else if (!this.#closed) this.#compareClusters(connection);
@@ -249,6 +291,7 @@ export class Connector {
 
   #probe(): void {
     for (const connection of this.#all) connection.probe(this.#silenceMs / PROBE_INTERVAL_MS);
+    if (this.current !== null) this.#readiness?.probe([...this.#all].some(({ isOverdue }) => isOverdue));
     if (this.current === null && this.#owner.isNeeded() && (this.#waitedMs += PROBE_INTERVAL_MS) === WARN_AFTER_MS) {
       const message = `No member of the synod cluster answers. The client keeps trying. ${this.lastFailure}.`;
       this.#owner.events.warn(new SynodError("SYNOD_ERR_UNREACHABLE", message));

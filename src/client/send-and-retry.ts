@@ -155,7 +155,7 @@ export class Calls {
     this.watchHost = this.#watchHost();
     this.#connector = new Connector(endpoints.map(endpointUrl), this.#backgroundClock, {
       events: this.events,
-      onUp: () => this.#pump(),
+      onCanSend: () => this.#pump(),
       isNeeded: () => this.#room.used + this.#leaseRoom.used + this.#watches.size > 0,
       credentials,
       onRefused: (error) => this.#rememberIfBusy(error),
@@ -374,7 +374,8 @@ export class Calls {
       this.#unconnected.delete(subscription);
       subscription.attach(connection);
     }
-    while (connection.outstanding < MAX_OUTSTANDING) {
+    // Leave room for one request, so that the connector can always ask whether the member is ready.
+    while (connection.outstanding < MAX_OUTSTANDING - 1) {
       const operation = this.#urgent.shift() ?? (this.#hasRoom(connection) ? this.#waiting.shift() : null);
       if (operation === null) return;
       operation.send(connection, (outcome) => this.#ended(operation, connection, outcome));

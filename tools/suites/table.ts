@@ -54,7 +54,12 @@ export const CI_SUITES: readonly Suite[] = [
     "{cli/keys,cli/targets,page/recording,etcd/peer-port/routes}",
   ),
   // `npm test` already kills and pauses real members, and `month` below changes the membership under load.
-  long("faults", "process/{sync-order,handover,missing-sync,resources}", "etcd/command/bootstrap"),
+  long(
+    "faults",
+    "process/{sync-order,handover,missing-sync,resources}",
+    "etcd/command/bootstrap",
+    "client/unready-member",
+  ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
   long("node", "package/{oldest-node,job-queue}"),

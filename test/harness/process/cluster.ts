@@ -1,7 +1,7 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { SlowNetwork } from "./slow-network.ts";
+import type { StartProxy } from "../../../src/local/peer-proxies.ts";
 import { LocalCluster } from "../../../src/local/local-cluster.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { fetchStatus } from "../../../src/engine/calls/member-client.ts";
@@ -37,7 +37,7 @@ export interface ClusterOptions {
   /** The name of a planted bug that every node runs with. */
   readonly plant?: string;
   /** Carries the traffic between the nodes. */
-  readonly network?: SlowNetwork;
+  readonly network?: { readonly proxy: StartProxy };
   /** Gives the cluster a key. Most tests make their changes without one. */
   readonly keyed?: boolean;
   /** Lets every node serve etcd's API. */

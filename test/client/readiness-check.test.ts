@@ -1,0 +1,126 @@
+import { expect, it, onTestFinished } from "vitest";
+import { MAX_OUTSTANDING } from "../../src/api/client-protocol.ts";
+import { type ClientOptions, SynodClient, SynodError } from "../../src/index.ts";
+import { growsState } from "../../src/store/commands-that-grow.ts";
+import { SlowNetwork } from "../harness/process/slow-network.ts";
+import { FakeService } from "../server/http/fake-service.ts";
+import { eventually, startApi } from "../server/http/fixture.ts";
+
+const NOT_READY = { live: true, ready: false, reason: "it does not hear its leader" };
+
+/** A member that counts how often it was asked for its status. */
+class AskedService extends FakeService {
+  override cluster = "c".repeat(32);
+  questions = 0;
+
+  override status(): ReturnType<FakeService["status"]> {
+    this.questions += 1;
+    return super.status();
+  }
+
+  /** Takes requests, and answers none of them. */
+  cutOff(): void {
+    [this.holding, this.ready] = [true, NOT_READY];
+  }
+}
+
+/** Two members behind one address, and a client that is connected to `own`. New connections reach the two in turn. */
+async function start(options: ClientOptions = {}) {
+  const [own, other] = [new AskedService(), new AskedService()];
+  other.state = own.state;
+  const members = [await startApi({}, own), await startApi({}, other)];
+  const network = new SlowNetwork();
+  const balancer = { dials: 0 };
+  const port = await network.proxy(() => members[balancer.dials++ % 2]?.port ?? null);
+  const client = new SynodClient({ endpoints: [`127.0.0.1:${port}`], timeoutMs: 60_000, ...options });
+  onTestFinished(() => client.close().then(() => network.close()));
+  await client.get("a");
+  return { own, other, members, balancer, client };
+}
+
+it("a client stays with an overloaded member, and its questions hold up no call", async () => {
+  const { own, balancer, client } = await start({ maxOutstanding: 1 });
+  own.holding = true;
+  const reads = Promise.all([client.get("a"), client.get("b")]);
+  await eventually(() => own.questions === 1, "the client asks");
+  // The answer to the first read now arrives while the second question takes the only place.
+  const status = own.status.bind(own);
+  own.status = () => (own.release(), status());
+  expect(await reads).toEqual([null, null]);
+  expect([own.questions, balancer.dials]).toEqual([2, 1]);
+});
+
+it("a client stays while no member is ready, and repeats its write once on the first member that is", async () => {
+  const { own, other, balancer, client } = await start();
+  await client.put("a", "1");
+  for (const member of [own, other]) member.cutOff();
+  const put = client.put("a", "2");
+  await eventually(() => balancer.dials === 3, "the client has tried both members");
+  expect(other.requests).toBe(0);
+  [other.holding, other.ready] = [false, new FakeService().ready];
+  expect(await put).toEqual({ revision: 3 });
+  own.release();
+  expect(await client.get("a")).toMatchObject({ value: "2", modRevision: 3, version: 2 });
+});
+
+it("a client leaves a member that refuses its requests at once", async () => {
+  const { own, client } = await start();
+  [own.refuse, own.ready] = [() => new SynodError("SYNOD_ERR_NO_LEADER"), NOT_READY];
+  expect(await client.put("a", "1")).toEqual({ revision: 2 });
+});
+
+it("a client moves although its only call has timed out", async () => {
+  const { own, other, client } = await start();
+  own.cutOff();
+  const moved = new Promise((resolve) => client.on("connected", resolve));
+  await expect(client.get("a", { timeoutMs: 100 })).rejects.toMatchObject({ code: "SYNOD_ERR_TIMEOUT" });
+  await moved;
+  expect([await client.get("a"), other.requests]).toEqual([null, 1]);
+});
+
+it("a client moves although renewals of leases fill its connection", async () => {
+  const { own, client } = await start();
+  const { id } = await client.grantLease({ ttlMs: 60_000 });
+  own.cutOff();
+  await Promise.all(Array.from({ length: MAX_OUTSTANDING }, () => client.renewLease(id)));
+});
+
+it("a request on an abandoned connection is repeated once the next member has become ready", async () => {
+  const { own, other, members } = await start();
+  const client = new SynodClient({ endpoints: members.map(({ url }) => url), timeoutMs: 60_000 });
+  onTestFinished(() => client.close());
+  await client.put("a", "1");
+  own.cutOff();
+  const put = client.put("a", "2");
+  await eventually(() => own.heldCount === 1, "the write arrives");
+  [own.holding, own.refuse, other.ready] = [false, () => new SynodError("SYNOD_ERR_NO_LEADER"), NOT_READY];
+  await client.get("a");
+  other.ready = new FakeService().ready;
+  expect(await put).toEqual({ revision: 3 });
+});
+
+it("a delete without a session, in a full cluster, is not repeated on the next member", async () => {
+  const { own, other, client } = await start();
+  own.change(["a"]);
+  const execute = own.write.bind(own);
+  own.write = (command, done) => {
+    if (growsState(command)) return done(new SynodError("SYNOD_ERR_NO_SPACE"));
+    own.cutOff();
+    execute(command, done);
+  };
+  await expect(client.delete("a")).rejects.toMatchObject({ code: "SYNOD_ERR_OUTCOME_UNKNOWN" });
+  expect(other.requests).toBe(0);
+  await client.delete("a");
+  expect(await client.get("a")).toBeNull();
+});
+
+it.for([
+  ["SYNOD_ERR_NO_LEADER", false, "close"],
+  ["SYNOD_ERR_TIMEOUT", false, "close"],
+  ["SYNOD_ERR_BUSY", true, "keep-alive"],
+  ["SYNOD_ERR_FORBIDDEN", false, "keep-alive"],
+] as const)("over HTTP, %s from a member with ready: %s comes with Connection: %s", async ([code, ready, header]) => {
+  const { service, url } = await startApi();
+  [service.refuse, service.ready] = [() => new SynodError(code), { ...service.ready, ready }];
+  expect((await fetch(`${url}/v1/kv/a`)).headers.get("connection")).toBe(header);
+});
