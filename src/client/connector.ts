@@ -28,7 +28,7 @@ const EXTRA_DENIALS = 3;
 /** The client that a connector serves. */
 export interface ConnectorOwner {
   readonly events: Events;
-  /** Called whenever a connection opens, and when a request of the connector has made room on it. */
+  /** Called whenever a connection opens, and after each readiness check, whose request took a place on it. */
   readonly onCanSend: () => void;
   /** Whether a watch is open, or a call that somebody waits for. */
   readonly isNeeded: () => boolean;
@@ -46,8 +46,8 @@ interface Attempt {
   /** The index of its endpoint. */
   readonly index: number;
   readonly startMs: number;
-  /** Whether it seeks a ready member in place of the current one. If it finds none, the client stays where it is. */
-  readonly seeksReadyMember: boolean;
+  /** Whether it only seeks a ready member in place of the current one. If it fails, the client stays where it is. */
+  readonly isOptional: boolean;
 }
 
 /**
@@ -120,7 +120,13 @@ export class Connector {
     this.#chosen = null;
     this.lastFailure = `${connection.url}: the member serves no requests`;
     connection.retire();
+    this.#skipEndpointOf(connection);
     this.#connectLater();
+  }
+
+  /** Keeps the next attempt away from the member that the client wants to leave, if there is another endpoint. */
+  #skipEndpointOf({ url }: ClientConnection): void {
+    if (this.#urls[this.#next % this.#urls.length] === url) this.#next += 1;
   }
 
   /** Closes each connection after its last response, or after `graceMs` at most. */
@@ -143,14 +149,14 @@ export class Connector {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
       return;
     }
-    this.#dial({ seeksReadyMember: false });
+    this.#dial({ isOptional: false });
     this.#cancelDelay();
     if (this.#opening.size < this.#urls.length)
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
   }
 
   /** Starts one attempt to connect, at the next endpoint. */
-  #dial({ seeksReadyMember }: Pick<Attempt, "seeksReadyMember">): void {
+  #dial({ isOptional }: Pick<Attempt, "isOptional">): void {
     // Each endpoint gets one attempt at a time, so that a silent one cannot crowd out the others.
     const busy = Array.from(this.#opening.values(), ({ index }) => index);
     if (busy.length === this.#urls.length) return;
@@ -168,7 +174,7 @@ export class Connector {
       },
       { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },
     );
-    this.#opening.set(connection, { index, startMs: this.#clock.nowMs(), seeksReadyMember });
+    this.#opening.set(connection, { index, startMs: this.#clock.nowMs(), isOptional });
     this.#all.add(connection);
   }
 
@@ -178,7 +184,7 @@ export class Connector {
   }
 
   /** Acts on the answer of the member behind `connection` to its `ReadinessCheck`. */
-  #checked(connection: ClientConnection, isReady: boolean): void {
+  #readinessAnswered(connection: ClientConnection, isReady: boolean): void {
     if (connection !== this.current || this.#closed) return;
     if (isReady) {
       // Close the earlier connections that still hold up requests, so that the client repeats those requests here.
@@ -187,14 +193,15 @@ export class Connector {
     } else if (this.#opening.size === 0 || this.#owner.isNeeded()) {
       // Dial even if no call is open, because one with a short timeout has ended by now, and the next would fail too.
       // But then let no attempts overlap, which would keep an idle process from exiting.
-      this.#dial({ seeksReadyMember: true });
+      this.#skipEndpointOf(connection);
+      this.#dial({ isOptional: true });
     }
     this.#owner.onCanSend();
   }
 
   /** Whether `connection` is an attempt that the client can do without, because its current connection is still open. */
   #isOptional(connection: ClientConnection): boolean {
-    return this.#opening.get(connection)?.seeksReadyMember === true && this.current !== null;
+    return this.#opening.get(connection)?.isOptional === true && this.current !== null;
   }
 
   /** Returns how long the attempt took, or null if it had ended before. */
@@ -218,7 +225,7 @@ export class Connector {
     this.#wasAdmitted = true;
     const replaced = this.#chosen;
     this.#chosen = connection;
-    this.#readiness = new ReadinessCheck(connection, (isReady) => this.#checked(connection, isReady));
+    this.#readiness = new ReadinessCheck(connection, (isReady) => this.#readinessAnswered(connection, isReady));
     replaced?.retire();
     connection.unref();
     const slower = [...this.#opening.keys()];
@@ -291,6 +298,7 @@ export class Connector {
 
   #probe(): void {
     for (const connection of this.#all) connection.probe(this.#silenceMs / PROBE_INTERVAL_MS);
+    // Count the requests on earlier connections too. They wait until the current member is known to be ready.
     if (this.current !== null) this.#readiness?.probe([...this.#all].some(({ isOverdue }) => isOverdue));
     if (this.current === null && this.#owner.isNeeded() && (this.#waitedMs += PROBE_INTERVAL_MS) === WARN_AFTER_MS) {
       const message = `No member of the synod cluster answers. The client keeps trying. ${this.lastFailure}.`;

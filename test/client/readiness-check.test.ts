@@ -1,10 +1,12 @@
+import { once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 import { MAX_OUTSTANDING } from "../../src/api/client-protocol.ts";
 import { type ClientOptions, SynodClient, SynodError } from "../../src/index.ts";
+import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
 import { growsState } from "../../src/store/commands-that-grow.ts";
 import { SlowNetwork } from "../harness/process/slow-network.ts";
 import { FakeService } from "../server/http/fake-service.ts";
-import { eventually, startApi } from "../server/http/fixture.ts";
+import { eventually, rawSocket, startApi } from "../server/http/fixture.ts";
 
 const NOT_READY = { live: true, ready: false, reason: "it does not hear its leader" };
 
@@ -38,6 +40,15 @@ async function start(options: ClientOptions = {}) {
   return { own, other, members, balancer, client };
 }
 
+it("a client leaves a member that refuses its requests, and asks nothing of one that answers them", async () => {
+  const { own, other, client } = await start();
+  [own.refuse, own.ready] = [() => new SynodError("SYNOD_ERR_NO_LEADER"), NOT_READY];
+  await client.put("a", "1");
+  const endMs = performance.now() + 1_500;
+  while (performance.now() < endMs) await client.get("a");
+  expect(other.questions).toBe(0);
+});
+
 it("a client stays with an overloaded member, and its questions hold up no call", async () => {
   const { own, balancer, client } = await start({ maxOutstanding: 1 });
   own.holding = true;
@@ -54,19 +65,14 @@ it("a client stays while no member is ready, and repeats its write once on the f
   const { own, other, balancer, client } = await start();
   await client.put("a", "1");
   for (const member of [own, other]) member.cutOff();
-  const put = client.put("a", "2");
-  await eventually(() => balancer.dials === 3, "the client has tried both members");
+  const [put, startMs] = [client.put("a", "2"), performance.now()];
+  await eventually(() => balancer.dials === 4, "the client has dialled three more times");
+  expect(performance.now() - startMs, "it dials once a second").toBeGreaterThan(2_500);
   expect(other.requests).toBe(0);
   [other.holding, other.ready] = [false, new FakeService().ready];
   expect(await put).toEqual({ revision: 3 });
   own.release();
   expect(await client.get("a")).toMatchObject({ value: "2", modRevision: 3, version: 2 });
-});
-
-it("a client leaves a member that refuses its requests at once", async () => {
-  const { own, client } = await start();
-  [own.refuse, own.ready] = [() => new SynodError("SYNOD_ERR_NO_LEADER"), NOT_READY];
-  expect(await client.put("a", "1")).toEqual({ revision: 2 });
 });
 
 it("a client moves although its only call has timed out", async () => {
@@ -112,6 +118,14 @@ it("a delete without a session, in a full cluster, is not repeated on the next m
   expect(other.requests).toBe(0);
   await client.delete("a");
   expect(await client.get("a")).toBeNull();
+});
+
+it("over HTTP, a member that is not ready keeps the connection of an upload that it refuses early", async () => {
+  const { service, port } = await startApi({ accounting: new MemoryAccounting(1_000_000) });
+  service.ready = NOT_READY;
+  const socket = await rawSocket(port);
+  socket.write("PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n");
+  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1.1 503.*connection: keep-alive/is);
 });
 
 it.for([

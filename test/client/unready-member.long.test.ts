@@ -126,7 +126,7 @@ const USERS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   async "a mirror"(scene) {
     const mirror = await scene.client.mirror(scene.key);
     await putAfterFault(scene);
-    await expect.poll(() => mirror.get(scene.key), { timeout: STEP_TIMEOUT_MS }).toBe("new");
+    await until("the mirror has the change", async () => (mirror.get(scene.key) === "new" ? null : "it has not"));
   },
   async "a held lock"({ client, key, untilFault, ttlPassed }) {
     const hold = async ({ client: fenced }: HeldLock<string>): Promise<void> => {
@@ -141,7 +141,9 @@ const USERS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
       key,
       async () => {
         const first = client.withLock(key, () => order.push("first"), TTL);
-        await expect.poll(async () => (await healthy.range(`${key}/`, { ownKeys: true })).count).toBe(2);
+        await until("the first waiter has its place", async () =>
+          (await healthy.range(`${key}/`, { ownKeys: true })).count === 2 ? null : "it has not",
+        );
         const second = healthy.withLock(key, () => order.push("second"), TTL);
         await untilFault().then(() => ttlPassed);
         return [first, second];
@@ -176,8 +178,8 @@ async function untilLeaseExpires(client: SynodClient): Promise<void> {
   for await (const { type } of client.watch("expires", { from: revision })) if (type === "delete") return;
 }
 
-/** Runs each user through each way in, all at once, and resolves with their failures. */
-async function runUsers(cluster: TestCluster, fault: Fault): Promise<string[]> {
+/** Runs each user through each way in, all at once, and expects that all succeed. */
+async function runUsers(cluster: TestCluster, fault: Fault): Promise<void> {
   const network = new SlowNetwork();
   const clients: SynodClient[] = [];
   const connect = (endpoints: readonly string[]): SynodClient => {
@@ -188,20 +190,19 @@ async function runUsers(cluster: TestCluster, fault: Fault): Promise<string[]> {
   };
   const healthy = connect(cluster.urls.slice(1));
   const [failed, ttlPassed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const outcomes: Promise<string[]>[] = [];
+  const failures = new Map<string, string>();
   for (const [way, endpointsOf] of Object.entries(WAYS_IN))
     for (const [name, use] of Object.entries({ ...USERS, ...HTTP_USERS })) {
       const [key, endpoints] = [`${name} through ${way}`, await endpointsOf(network, cluster.urls)];
       const client = name in USERS ? connect(endpoints) : healthy;
       await client.get(key);
+      failures.set(key, "it still waits");
       const waits = Promise.withResolvers<void>();
       const untilFault = (): Promise<void> => (waits.resolve(), failed.promise);
       const done = use({ client, endpoints, healthy, key, fault, untilFault, ttlPassed: ttlPassed.promise });
-      outcomes.push(
-        done.then(
-          () => [],
-          (error: unknown) => [`${key}: ${String(error)}`],
-        ),
+      void done.then(
+        () => failures.delete(key),
+        (error: unknown) => failures.set(key, String(error)),
       );
       await Promise.race([waits.promise, done]);
     }
@@ -209,9 +210,8 @@ async function runUsers(cluster: TestCluster, fault: Fault): Promise<string[]> {
   try {
     await untilReady(cluster, VICTIM, false).then(failed.resolve);
     await untilLeaseExpires(healthy).then(ttlPassed.resolve);
-    const failures = (await Promise.all(outcomes)).flat();
+    await expect.poll(() => Object.fromEntries(failures), { timeout: STEP_TIMEOUT_MS }).toEqual({});
     expect((await cluster.status(VICTIM)).health.ready, "the fault has lasted").toBe(false);
-    return failures;
   } finally {
     await Promise.all(clients.map((client) => client.close({ timeoutMs: 0 })));
     await endFault();
@@ -229,7 +229,7 @@ describe.concurrent("clients", () => {
       const { url } = await cluster.leader();
       await new MemberClient(url, { timeoutMs: STEP_TIMEOUT_MS }).transferLeadership(fault.leader);
       for (const member of cluster.names) await untilReady(cluster, member, true);
-      expect(await runUsers(cluster, fault)).toEqual([]);
+      await runUsers(cluster, fault);
     });
   });
 
