@@ -69,6 +69,11 @@ const OUTAGE = both(
   NO_BACKUP,
   ERRORS,
 );
+const CONTROLLER_CUT_OFF = both(
+  condition("Ready", "False", "CannotTell"),
+  condition("Quorate", "Unknown", "CannotTell"),
+  PROGRESS,
+);
 const LAG = on("a", { 'synod_peer_lag_slots{peer="c"}': 20_000 });
 const LIMIT = on("ab", { 'synod_limits_reached_total{limit="memory"}': grows(9) });
 const WATCH_LAG = on("ab", { synod_watch_lag_seconds: 40 });
@@ -108,6 +113,7 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
   Unavailable: {
     "two members are down": [silent("bc"), unready("a", "noLeader"), OUTAGE, degraded("PodFailing")],
     "all pods are gone": [gone(ALL), OUTAGE],
+    "two nodes die, and their pods still look ready": [silent("bc"), unready("a", "noLeader"), CONTROLLER_CUT_OFF],
     "the members and the controller are down": [silent(ALL), NO_CONTROLLER],
     "all links are cut": [links(ALL, ALL, 0), unready(ALL, "noLeader"), OUTAGE, LIMIT, degraded("NoLeader")],
     "large packets get lost": [unready(ALL, "cannotCommit"), OUTAGE, FLAPPING],
@@ -140,6 +146,13 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
   "MemberDown/c": {
     "a node is lost": [LOST_NODE],
     "a member is cut off": [cut("c", "ab"), unready("c", "noLeader"), LAG, ONE_SHORT],
+    "the controller is cut off with a member": [
+      cut("c", "ab"),
+      unready("c", "noLeader"),
+      CONTROLLER_CUT_OFF,
+      degraded("PodFailing"),
+      NO_BACKUP,
+    ],
   },
   MemberDown: {
     "one link is cut": [cut("c", "a"), unready("c", "noContact"), LAG, ONE_SHORT],
@@ -176,6 +189,8 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
   ConditionUnhealthy: {
     "a further member finds no node": [ONE_SHORT, degraded("PodFailing")],
     "a change does not finish": [PROGRESS],
+    "the controller reaches no member": [CONTROLLER_CUT_OFF],
+    "the controller reaches no member, and only it is scraped": [gone(ALL), CONTROLLER_CUT_OFF],
     "one zone has the quorum": [condition("Spread", "False", "PoorlySpread")],
     "a password cannot be used": [condition("Secure", "False", "CredentialsUnusable")],
     "a problem changes its reason": [

@@ -50,6 +50,7 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     quorum("is empty before the first scrape", {}),
     quorum("is empty after an uninstall", GONE),
     quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "AsExpected")]: "1 1 1" }),
+    quorum("is empty if the controller is cut off too", { ...SILENT, [quorate("Unknown", "CannotTell")]: "1 1 1" }),
     quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "1 _ _" }, -1),
     quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
     quorum("is red if all members are silent", SILENT, 0),

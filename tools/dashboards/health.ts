@@ -31,10 +31,13 @@ export const QUORUM = `(${[
   when(NEW, -1),
   // The first election follows the bootstrap.
   `${when(`last_over_time(${NEW}[1m])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[1m]))`,
-  when(`synod_configuration_quorum{${OF}} > 0 or ${condition('type="Quorate", status!="True"')}`, 0),
+  when(
+    `synod_configuration_quorum{${OF}} > 0 or ${condition('type="Quorate", status!="True", reason!="CannotTell"')}`,
+    0,
+  ),
   // New pods can serve while Prometheus still tries the addresses of the old ones.
   when(
-    `(${SILENT}) unless on () (${condition('type="Quorate", status="True"')} or last_over_time(synod_ready{${OF}}[15s]))`,
+    `(${SILENT}) unless on () (${condition('type="Quorate", reason=~"AsExpected|CannotTell"')} or last_over_time(synod_ready{${OF}}[15s]))`,
     0,
   ),
 ].join(" or ")})`;

@@ -114,10 +114,11 @@ export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs"
   return ready?.status === "False" ? nowMs - (parseRfc3339(ready.lastTransitionTime) ?? nowMs) : 0;
 }
 
-/** How long the Quorate condition has had one of these statuses, in milliseconds. The time of a stop does not count. */
+/** How long the Quorate condition has reported an outage with one of these statuses, in milliseconds. */
 export function quorumLostMs({ observed: { cluster, nowMs } }: ClusterState, statuses: readonly string[]): number {
   const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
-  if (quorate === undefined || !statuses.includes(quorate.status) || quorate.reason === "Stopped") return 0;
+  if (quorate === undefined || !statuses.includes(quorate.status)) return 0;
+  if (quorate.reason === "Stopped" || quorate.reason === "CannotTell") return 0;
   return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
 }
 

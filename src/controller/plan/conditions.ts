@@ -11,7 +11,7 @@ import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, isStarting, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
 import { spreadOf } from "./topology-spread.ts";
-import { holds, type Reason, STOPPED, type Verdict } from "./step.ts";
+import { cannotTell, holds, type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { remarksOn } from "./unmet-fields.ts";
 import { faultsAmong } from "./warnings.ts";
@@ -54,10 +54,11 @@ export function conditionsOf(clusterState: ClusterState, findings: Findings): re
     const previous = previousOf(type);
     const verdict = verdicts[type];
     if (verdict === null) return [];
-    // Reset the transition time when a stopped cluster starts, so that the stop does not count as an outage.
-    const started = previous?.reason === STOPPED.reason && verdict.reason !== STOPPED.reason;
+    // Reset the transition time after a stop or the controller's own partition, so that neither counts as an outage.
+    const noOutage = previous?.reason === STOPPED.reason || (type === "Quorate" && previous?.reason === "CannotTell");
+    const restarts = noOutage && verdict.reason !== previous.reason;
     const lastTransitionTime =
-      previous?.status === verdict.status && !started ? previous.lastTransitionTime : rfc3339(nowMs);
+      previous?.status === verdict.status && !restarts ? previous.lastTransitionTime : rfc3339(nowMs);
     return {
       type,
       status: verdict.status,
@@ -76,6 +77,8 @@ function quorateOf(clusterState: ClusterState): Verdict {
   if (configuration?.fromLeader === true && hasLiveQuorum(voters)) return holds("A majority of the voters is alive.");
   if (clusterId === null || isStarting(clusterState.observed, "Quorate"))
     return { status: "False", reason: "NotBootstrapped", message: "The cluster has not started yet." };
+  const unreachable = unreachableQuorum(clusterState);
+  if (unreachable !== null) return unreachable;
   if (configuration === null && members.size === 0) {
     return {
       status: "Unknown",
@@ -96,6 +99,25 @@ function quorateOf(clusterState: ClusterState): Verdict {
       `No leader has a majority, so reads and writes fail.${needed} Members rejoin on their own ` +
       `as soon as their pods run again.${lastResort(clusterState)}`,
   };
+}
+
+/**
+ * The verdict if a majority of the voters is ready, but some of them do not answer the controller; otherwise null. Only
+ * members with a quorum are ready, so the controller itself may be cut off. Or their nodes have just died, which
+ * Kubernetes notices after about a minute. A member's own answer overrides the readiness of its pod, which lags.
+ */
+export function unreachableQuorum(clusterState: ClusterState): Verdict | null {
+  const { configuration, members, observed } = clusterState;
+  const voters = (configuration === null ? observed.pods : votersOf(configuration)).map(({ name }) => name);
+  const ready = observed.pods
+    .filter(({ name, terminating }) => voters.includes(name) && !terminating)
+    .filter(({ ordinal }) => members.get(ordinal)?.health.ready ?? isReady(clusterState, ordinal));
+  const silent = ready.filter(({ ordinal }) => !members.has(ordinal)).map(({ name }) => name);
+  if (silent.length === 0 || ready.length < majorityOf(voters.length)) return null;
+  return cannotTell(
+    `These pods are ready, but do not answer the controller: ${silent.toSorted().join(", ")}. The cluster may still ` +
+      "serve. If this lasts, check the NetworkPolicies, and the network of the controller's node.",
+  );
 }
 
 /**

@@ -7,6 +7,7 @@ import { remainingBackOffMs } from "./back-off.ts";
 import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { remountVolume, replaceOutdatedPod } from "./broken-pods.ts";
+import { unreachableQuorum } from "./conditions.ts";
 import { podsWithDeletedClaims } from "./deleted-claims.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
 import { awaitKey, planKeys } from "./key-rotation.ts";
@@ -209,8 +210,10 @@ function stepsOf(clusterState: ClusterState, { statefulSetUsable, templateUnchan
 }
 
 /** Membership changes need a leader, and one change must be done before the next begins (rule 16a, change done). */
-function awaitStableConfiguration({ clusterId, configuration, stable }: ClusterState): Step | null {
+function awaitStableConfiguration(clusterState: ClusterState): Step | null {
+  const { clusterId, configuration, stable } = clusterState;
   if (clusterId === null || stable !== null) return null;
+  if (unreachableQuorum(clusterState) !== null) return wait("Waiting for ready pods to answer the controller.");
   if (configuration?.fromLeader !== true) return wait("Waiting for the members to elect a leader.");
   return wait("Waiting for the last membership change to complete, which needs a majority of the members.");
 }

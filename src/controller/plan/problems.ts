@@ -5,6 +5,7 @@ import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
 import { repeatedWrites } from "./back-off.ts";
 import { needsRemount } from "./broken-pods.ts";
+import { unreachableQuorum } from "./conditions.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreAdvice } from "./disaster-commands.ts";
 import { deletedClaimsInUse, heldClaims } from "./deleted-claims.ts";
@@ -179,7 +180,7 @@ function noLeader(clusterState: ClusterState): Problem | null {
   const present = voters.filter((voter) =>
     [...members.values()].some(({ id, fence }) => id === voter.id && fence === null),
   );
-  if (present.length < majorityOf(voters.length)) return null;
+  if (present.length < majorityOf(voters.length) || unreachableQuorum(clusterState) !== null) return null;
   return {
     reason: "NoLeader",
     onlySlow: true,

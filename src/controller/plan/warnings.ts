@@ -27,5 +27,6 @@ export function warnings(observed: Observed, problems: readonly Problem[]): read
  */
 export function logLevelOf({ type, reason }: Condition): "warn" | "info" {
   const faults: readonly Condition["reason"][] = ["NoQuorum", "PoorlySpread", "BackupFailing", "Contested"];
-  return type !== "Ready" && faults.includes(reason) ? "warn" : "info";
+  const unreachable = type === "Quorate" && reason === "CannotTell";
+  return unreachable || (type !== "Ready" && faults.includes(reason)) ? "warn" : "info";
 }

@@ -22,6 +22,8 @@ const LEADERLESS = {
     { fromLeader: false },
   ),
 };
+const UNREADY = { pods: [0, 1, 2].map((ordinal) => pod(ordinal, { ready: false })) };
+const SILENT = { members: [], configuration: null };
 const PRIVILEGED = { extraVolumes: [{ name: "host", hostPath: { path: "/" } }] };
 const FOREIGN_SERVICE = new Map([
   ...observe({}).objects,
@@ -36,8 +38,15 @@ export const ROLL_OUTS: readonly (readonly [string, Observed, string, string, st
   ["the spec has changed", observe({}, OLD_OBJECTS), "Reconciling=True", "Progressing", "objects"],
   ["ready pods run the old spec", observe({}, OLD_PODS), "Reconciling=True", "Progressing", "outdated pod"],
   ["the cluster grows", observe({ spec: { replicas: 5 }, replicas: 3 }), "Reconciling=True", "Progressing", "demo-3"],
-  ["no quorum", observe({}, { ...LEADERLESS, members: [member(1)] }), "Reconciling=True", "Degraded", "leader"],
-  ["no member answers", observe({}, { members: [], configuration: null }), "Reconciling=True", "Degraded", "member"],
+  [
+    "no quorum",
+    observe({}, { ...LEADERLESS, ...UNREADY, members: [member(1)] }),
+    "Reconciling=True",
+    "Degraded",
+    "leader",
+  ],
+  ["no member answers", observe({}, { ...SILENT, ...UNREADY }), "Reconciling=True", "Degraded", "member"],
+  ["the controller is cut off", observe({}, SILENT), "Reconciling=True", "Progressing", "answer the controller"],
   [
     "the backup fails",
     observe(

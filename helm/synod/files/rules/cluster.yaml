@@ -36,7 +36,7 @@ groups:
           group by (namespace, app_kubernetes_io_instance) (
             synod_ready
             or up == 0 and on (namespace, app_kubernetes_io_instance, pod) max_over_time(synod_configuration_quorum[1d]) > 0
-            or synod:condition{type="Quorate", status!="True", reason!="Stopped"}
+            or synod:condition{type="Quorate", status!="True", reason!~"Stopped|CannotTell"}
           ) unless on (namespace, app_kubernetes_io_instance) (
             synod_ready == 1 or synod:starting or synod_health{reason="forked"} and ignoring (reason) synod_forked == 1
           )
