@@ -58,6 +58,19 @@ describe("growing, shrinking and stopping on a single node", () => {
     expect(await new Keys(cluster).get("size")).toBe("one");
   });
 
+  test("3, 4, 5: adds a member while the cluster is being opened, and one while it is being secured", async () => {
+    const { cluster } = release;
+    for (const [replicas, clients] of [
+      [4, "Accept"],
+      [5, "Require"],
+    ] as const) {
+      await cluster.patchSpec({ replicas, security: { clients } });
+      await cluster.untilFullStrength(2 * SCALE_BOUND_MS);
+      const modes = async (): Promise<string[]> => (await cluster.statuses()).map(({ security }) => security.clients);
+      await expect.poll(modes).toEqual(Array.from({ length: replicas }, () => clients));
+    }
+  });
+
   test("needs no permission to read nodes", () => {
     expect(release.cluster.condition("Spread")?.message).toContain("may not read nodes");
   });

@@ -5,6 +5,7 @@ import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
 import { firstRecord } from "../cluster/bootstrap-record.ts";
+import { explainOpenMembers } from "../cluster/open-members.ts";
 import { readOrigin } from "../storage/directory/origin.ts";
 
 export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "bootstrap" | "restoring"> &
@@ -90,7 +91,8 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
   });
   const tokens = new Set(answers.flatMap(({ report: { bootstrap } }) => (bootstrap ? [bootstrap.tokenHash] : [])));
   if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
-  return [...missing, ...objections];
+  const open = explainOpenMembers(answers.map(({ report }) => report));
+  return [...missing, ...objections, ...(open === null ? [] : [open])];
 }
 
 /**

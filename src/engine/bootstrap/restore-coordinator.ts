@@ -1,6 +1,7 @@
 import type { Members, Status } from "../cluster/types.ts";
 import type { RestoreNote } from "../storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
+import { explainOpenMembers } from "../cluster/open-members.ts";
 import { isInMismatchWindow } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./preconditions.ts";
 import type { Peer } from "./peer-list.ts";
@@ -136,7 +137,9 @@ export class RestoreCoordinator {
     if (rival !== undefined)
       return `It would begin a second cluster: ${describeRival(rival)} ${ONE_STATE} If that cluster is gone for good, restart this member.`;
     const objections = answers.flatMap((answer) => (matters(answer.report) ? (this.#objection(answer) ?? []) : []));
-    const reasons = [...missing, ...objections];
+    const empty = answers.map(({ report }) => report).filter(({ cluster }) => cluster === null);
+    const open = explainOpenMembers([this.#parts.own(), ...empty]);
+    const reasons = [...missing, ...objections, ...(open === null ? [] : [open])];
     if (reasons.length > 0) return ["Its new cluster needs all listed members once.", ...reasons].join(" ");
     const releasedAtMs = this.#parts.wallMs();
     await this.#parts.save({ ...note, releasedAtMs });
@@ -194,8 +197,6 @@ export class RestoreCoordinator {
       return `${name} belongs to another cluster, ${report.cluster}. Empty the directories of the cluster that you give up.`;
     if ((report.restoring ?? note.source) !== note.source)
       return `${name} expects another backup, revision or list of peers. Restore the same one everywhere, from an archive with --revision.`;
-    if (isOpen(report) && !isOpen(this.#parts.own()))
-      return `${name} has no access rules. Copy access.json to its key directory.`;
     return null;
   }
 
@@ -228,8 +229,4 @@ function hasLeader({ fence, leader = null }: Report): boolean {
 
 function describeRival({ name, cluster }: Report): string {
   return `the listed member ${name} belongs to cluster ${cluster}.`;
-}
-
-function isOpen({ security }: Report): boolean {
-  return security?.clients === "Open";
 }

@@ -1,5 +1,6 @@
 import type { Fetch } from "./http-call.ts";
-import { MemberClient } from "./member-client.ts";
+import { fetchStatus, MemberClient } from "./member-client.ts";
+import { describeOpenMembers } from "../cluster/open-members.ts";
 import type { MemberIdentity } from "../cluster/types.ts";
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
@@ -25,8 +26,7 @@ export async function askNewMember(
   machine: string,
 ): Promise<MemberIdentity> {
   const identity = await askIdentity(fetch, url, CALL_MS);
-  if (identity === null)
-    throw new SynodError("SYNOD_ERR_UNREACHABLE", `No response from ${url}. Start the new member first.`);
+  if (identity === null) throw noResponse(url);
   if (identity.cluster !== null && identity.cluster !== cluster) {
     throw new SynodError(
       "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
@@ -42,6 +42,18 @@ export async function askNewMember(
   requireMachine(identity, machine);
   requireStateVersion(url, identity, stateVersion);
   return identity;
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` unless the new member at `url` requires its clients to authenticate. */
+export async function refuseOpenMember(fetch: Fetch, url: string): Promise<void> {
+  const status = await fetchStatus(url, CALL_MS, { fetch });
+  if (status === null) throw noResponse(url);
+  if (status.security.clients === "Require") return;
+  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${status.name} was not added. ${describeOpenMembers([status.name])}`);
+}
+
+function noResponse(url: string): SynodError {
+  return new SynodError("SYNOD_ERR_UNREACHABLE", `No response from ${url}. Start the new member first.`);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { membersNamed } from "../cluster/members-by-name.ts";
 import type { Members } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { askNewMember, sendBootstrapRecord } from "../calls/new-member.ts";
+import { askNewMember, refuseOpenMember, sendBootstrapRecord } from "../calls/new-member.ts";
 import type { Fetch } from "../calls/http-call.ts";
 import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
@@ -30,6 +30,8 @@ export interface MembershipDeps {
   readonly machine: string;
   /** The state version that every new member must understand. */
   readonly stateVersion: () => number;
+  /** Whether this member refuses anonymous clients. Every new member must then refuse them too. */
+  readonly requiresAuthentication: () => boolean;
   /** Makes the HTTP calls to a new member. It authenticates with the cluster key, if there is one. */
   readonly fetch: Fetch;
   pause(ms: number): Promise<void>;
@@ -65,7 +67,7 @@ export class MembershipService implements Membership {
     const url = `http://${newMember.address}`;
     this.#deps.member();
     const { cluster, origin } = this.#deps.record();
-    const { id: memberId, name } = await askNewMember(
+    const identity = await askNewMember(
       this.#deps.fetch,
       url,
       cluster,
@@ -73,6 +75,9 @@ export class MembershipService implements Membership {
       this.#deps.stateVersion(),
       this.#deps.machine,
     );
+    // Check only an empty member. `synod member move` also calls this, for members that have the data already.
+    if (identity.cluster === null && this.#deps.requiresAuthentication()) await refuseOpenMember(this.#deps.fetch, url);
+    const { id: memberId, name } = identity;
     const address = newMember.id === undefined ? this.#keptAddress(memberId, newMember.address) : newMember.address;
     const view = await this.#change({ type: "addLearner", member: { id: memberId, name, address } }, plan);
     const { configuration, configurationSlot } = view;

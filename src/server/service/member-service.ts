@@ -123,6 +123,7 @@ export class MemberService<M extends Member = Member> implements Service {
       member: () => this.runningMember(),
       record: () => this.record(),
       stateVersion: () => this.#storage.stateVersion,
+      requiresAuthentication: () => parts.security().clients === "Require",
       fetch: parts.fetch,
       pause: (ms) => pause(ms),
     });

@@ -27,6 +27,8 @@ const VOTER: MemberEntry = {
 };
 const LEARNER: MemberEntry = { ...VOTER, ...memberInfo(2), role: "learner", leader: false };
 const TWIN = { cluster: "twin", origin: record.origin, leader: "2" };
+const admitting = (clients: string): Partial<Report> => ({ security: { clients } }) as Report;
+const REQUIRES = admitting("Require");
 const BEGINS = "save,begin";
 
 interface Case {
@@ -34,6 +36,7 @@ interface Case {
   readonly second?: Partial<Report> | null;
   /** Its answers in the rounds before. */
   readonly earlier?: readonly Partial<Report>[];
+  readonly own?: Partial<Report>;
   readonly third?: Partial<Report>;
   readonly list?: Partial<Members>;
   readonly nowMs?: number;
@@ -60,7 +63,7 @@ async function round(note: Partial<RestoreNote>, found: Case): Promise<string> {
       promote: change("promote"),
       remove: change("remove"),
     },
-    own: () => empty(1),
+    own: () => ({ ...empty(1), ...found.own }),
     async ask(address) {
       if (address === "3:1") return { ...empty(3), id: memberIdOf(8), ...third };
       if (answers[0] === null) throw new Error("no answer");
@@ -87,7 +90,10 @@ it.each<[string, boolean, boolean, Case]>([
   ["is silent", false, true, { second: null }],
   ["is fenced", false, true, { second: { fence: { kind: "corrupt", reason: "corrupt" } } }],
   ["expects another backup", false, true, { second: { restoring: "other" } }],
-  ["has no access rules", false, true, { second: { security: { clients: "Open" } } as Report }],
+  ["has no access rules", false, true, { own: REQUIRES, second: admitting("Open"), third: REQUIRES }],
+  ["accepts anonymous clients", false, true, { own: REQUIRES, second: admitting("Accept"), third: REQUIRES }],
+  ["requires authentication, unlike this one", false, true, { own: admitting("Open"), second: REQUIRES }],
+  ["requires authentication, like all", true, true, { own: REQUIRES, second: REQUIRES, third: REQUIRES }],
   ["was restored too", false, false, { second: { ...TWIN, leader: null } }],
   ["was restored under another name", false, false, { second: { ...TWIN, name: "default" } }],
   ["is all that is left of an ancestor", true, true, { second: ancestor(1, 2, 3) }],

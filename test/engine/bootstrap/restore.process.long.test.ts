@@ -126,7 +126,7 @@ it("a restore installs the access rules, sends nothing to an open member, and sa
   const written = await readFile(join(own, "access.json"), "utf8");
   expect(JSON.parse(written)).toEqual({ clients: "Require", rules });
   await Promise.all([members.start(["a"], `--key-dir=${own}`), members.start(["b"])]);
-  await members.holds("a", "b has no access rules");
+  await members.holds("a", "b would serve all data without it");
 
   await writeFile(join(members.key, "access.json"), written);
   await expect.poll(async () => (await members.status("b")).health.ready, PATIENCE).toBe(true);

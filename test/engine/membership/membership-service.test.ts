@@ -53,6 +53,7 @@ function serviceThat(
     member: () => member,
     record: () => newBootstrapRecord({ cluster: "c".repeat(32), voters: [], nowMs: 0 }),
     stateVersion: () => 1,
+    requiresAuthentication: () => false,
     fetch,
     pause: () => Promise.resolve(),
   });

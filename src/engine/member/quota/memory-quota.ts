@@ -76,8 +76,13 @@ export class MemoryQuota {
     return Math.min(this.#context.plan.quotaBytes, ...this.#quotas.values());
   }
 
+  /** Ignores a removed member that still runs. A member that is being added repeats its report every second. */
   peerReported(peer: MemberId, quotaBytes: number): void {
-    this.#quotas.set(peer, quotaBytes);
+    if (this.#isMember(peer)) this.#quotas.set(peer, quotaBytes);
+  }
+
+  #isMember(peer: MemberId): boolean {
+    return allMembers(this.#context.core.configuration).some(({ id }) => id === peer);
   }
 
   /**
@@ -86,8 +91,7 @@ export class MemoryQuota {
    */
   tick(): void {
     this.report(this.#context.peers.all());
-    const members = new Set(allMembers(this.#context.core.configuration).map(({ id }) => id));
-    for (const peer of this.#quotas.keys()) if (!members.has(peer)) this.#quotas.delete(peer);
+    for (const peer of this.#quotas.keys()) if (!this.#isMember(peer)) this.#quotas.delete(peer);
     const full = this.#context.core.leads && this.exhausted;
     if (full !== this.#wasFull) this.#context.parts.observer.memorySpace?.(full);
     this.#wasFull = full;

@@ -40,6 +40,7 @@ export function membershipOf(fleet: Surroundings, via: Host): Membership {
     member: () => via.member,
     record: () => via.record,
     stateVersion: () => via.member.state.version,
+    requiresAuthentication: () => false,
     fetch: () => Promise.reject(new Error("The simulator has no HTTP.")),
     pause: (ms) => via.sleep(ms),
   });

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { MemoryQuota } from "../../../../src/engine/member/quota/memory-quota.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
+import type { MemberInfo } from "../../../../src/paxos/configuration.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
-import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
+import { memberIdOf, memberInfo, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { bytesOfSnapshot, Machine, put, restore } from "../../../store/helpers.ts";
 import { fake } from "../fake.ts";
@@ -16,12 +17,13 @@ class World {
   heap = 0;
   leads = true;
   members = 3;
+  learners: MemberInfo[] = [];
   readonly sent: (readonly [MemberId, PeerMessage])[] = [];
   readonly changes: boolean[] = [];
   readonly guard = new MemoryQuota(
     fake(() => ({
       plan: { quotaBytes: 100 },
-      core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
+      core: { configuration: { ...scenarioConfiguration(this.members), learners: this.learners }, leads: this.leads },
       state: {
         memory: { deletions: 0, expendable: this.expendable, leftOver: 0, buffers: this.store, heap: this.heap },
       },
@@ -63,6 +65,15 @@ describe("the leader refuses growth", () => {
     world.members = 2;
     world.guard.tick();
     expect(world.guard.full).toBe(false);
+    world.guard.peerReported(THIRD, 40);
+    expect(world.guard.full, "the removed member still runs").toBe(false);
+  });
+
+  it("by the quota of a learner too", () => {
+    const world = new World();
+    [world.members, world.learners] = [2, [memberInfo(3)]];
+    world.guard.peerReported(THIRD, 10);
+    expect(world.guard.full).toBe(true);
   });
 });
 
