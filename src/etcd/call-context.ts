@@ -32,17 +32,26 @@ export class CallContext {
   readonly callAuth: CallAuth;
   /** All reads and other long work of the call run in this job's time slices. */
   readonly job: Job;
+  readonly #admit: () => Service;
+  #requests = 0;
   #ending: AbortController | null = null;
   #closed = false;
   #reservedBytes = 0;
   #endHold: (() => void) | undefined;
 
-  constructor(member: EtcdMember, service: Service, call: Call) {
+  /** `admit` passes one request through the gate, which throws if the connection has no access. */
+  constructor(member: EtcdMember, admit: () => Service, call: Call) {
     this.member = member;
-    this.service = service;
+    this.#admit = admit;
+    this.service = admit();
     this.call = call;
     this.callAuth = new CallAuth(member, call);
     this.job = new Job(taskQueueOf(call.socket).forResponses);
+  }
+
+  /** Passes a stream's later requests, such as lease renewals, through the gate too, which counts the anonymous ones. */
+  admitRequest(): void {
+    if (this.#requests++ > 0) this.#admit();
   }
 
   /** Aborted when the call is over. */

@@ -42,8 +42,8 @@ export interface EtcdHost {
   /** Null unless this member runs under `synod etcd`. */
   readonly memberRules: MemberRules | null;
   /**
-   * Whether this member still lacks the etcd id or the vote that `member add` reserved for it. It refuses clients
-   * meanwhile, so that they never see it under another id.
+   * Whether this member still lacks its cluster's state, or the etcd id or vote that `member add` reserved for it. It
+   * refuses clients meanwhile, so that they never see an empty store without users, or this member under another id.
    */
   joining(): boolean;
   readonly logins: Logins;

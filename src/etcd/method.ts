@@ -122,6 +122,7 @@ class Decoder<Request> implements CallListener {
   message(bytes: Buffer): void {
     this.#context.call.meter?.received(bytes.length);
     try {
+      this.#context.admitRequest();
       this.#stream.request(this.#decode(bytes), bytes);
     } catch (error) {
       fail(this.#context, error);

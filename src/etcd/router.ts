@@ -43,7 +43,7 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       call.meter = member.metrics.calls.begin(method);
       // Refuse only after an election's time without a leader, because a dead leader's clients arrive mid-election.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
-      const context = new CallContext(member, serviceFor(call.socket), call);
+      const context = new CallContext(member, () => serviceFor(call.socket), call);
       assignFlow(context);
       const listener = method.serve(context);
       if (method.streams && requiresLeader(call)) member.leaderMonitor.guard(call, context.signal);

@@ -15,7 +15,7 @@ it("a call with reserved memory stops waiting for its write when the client hang
     metadata: () => undefined,
   } as unknown as Call;
   const stalled = Object.assign(new FakeService(), { write: () => {} });
-  const context = new CallContext({ host: {} } as EtcdMember, stalled, call);
+  const context = new CallContext({ host: {} } as EtcdMember, () => stalled, call);
   context.reserve(1_000);
   const written = context.write({ type: "openSession" }, ANONYMOUS);
   context.close();

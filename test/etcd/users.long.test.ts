@@ -191,6 +191,24 @@ test("a token works in the JSON gateway, opens no root call, and ends with its p
     await expect(client.call("KV/Put", OWN, root)).rejects.toThrow(INVALID_TOKEN);
   }));
 
+test("under Accept, each anonymous renewal on an open stream counts as one plain request", async () => {
+  const cluster = await SecureCluster.create({ "access.json": JSON.stringify({ ...ACCESS, clients: "Accept" }) });
+  onTestFinished(() => cluster.members.remove());
+  await cluster.members.start(["n1"], { flags: ["--key-dir", cluster.keyDir, "--etcd-listen", "127.0.0.1:0"] });
+  await cluster.bootstrap();
+  const client = connect((await cluster.admin().status()).etcd ?? "");
+  const { ID } = await client.call("Lease/LeaseGrant", { ID: 1, TTL: 600 });
+  const counted = async (): Promise<number> =>
+    Number(/^synod_plain_requests_total (\d+)/m.exec(await (await fetch(`${cluster.url}/metrics`)).text())?.[1]);
+  const before = await counted();
+  const renewals = client.open("Lease/LeaseKeepAlive");
+  for (let sent = 0; sent < 3; sent++) {
+    renewals.send({ ID });
+    await renewals.next();
+  }
+  expect(await counted()).toBe(before + 3);
+});
+
 test("the common name of a client certificate is the user, within the access rules of its connection", async () => {
   const rules = [
     ...["root", "alice", "outsider"].map((commonName) => ({ commonName, may: "write" })),

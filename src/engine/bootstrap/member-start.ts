@@ -102,8 +102,10 @@ export class MemberStart {
     await this.#restoreCoordinator?.askOnce();
   }
 
+  /** Whether this member gets its state from a cluster that exists or is being restored, and not from a bootstrap. */
   get expectsCluster(): boolean {
-    return this.#parts.existing || this.#joiner?.wasCalled === true;
+    const wasAdded = (this.#parts.record()?.configurationSlot ?? 0) > 0;
+    return wasAdded || this.#parts.note !== null || this.#parts.existing || this.#joiner?.wasCalled === true;
   }
 
   /** A member has dialed this one. */

@@ -86,26 +86,32 @@ export class PeerTls {
   }
 
   /** The settings for the next connection to a peer. */
-  dialTls(host: string): DialTls {
+  dialTls(host: string, mutual = false): DialTls {
     return {
       servername: serverNameOf(host),
       secureContext: this.#loaded.dialContext,
       // Turn off Node's verification, because `#refusalOfServer` checks the certificate with etcd's rules for names.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
-      refusalOf: (socket) => this.#refusalOfServer(socket, host),
+      refusalOf: (socket) => this.#refusalOfServer(socket, host) ?? (mutual ? refusalOfOpenServer(socket) : null),
     };
   }
 
   #refusalOfServer(socket: TLSSocket, host: string): string | null {
     if (this.#options.files === undefined) return null;
-    if (!socket.authorized) return `the certificate is invalid (${String(socket.authorizationError)})`;
+    const hint = this.verifiesPeers ? "" : ", and this member has no --peer-trusted-ca-file";
+    if (!socket.authorized) return `the certificate is invalid (${String(socket.authorizationError)})${hint}`;
     const refusal = refusalOf(socket, this.#loaded.dialling, this.#options.allowed);
     if (refusal !== null) return refusal;
     const certificate = socket.getPeerX509Certificate();
     const isNamed = certificate !== undefined && isValidFor(certificate, host.replace(/\.$/, ""));
     return isNamed ? null : `the certificate names another host than ${host}`;
   }
+}
+
+/** A TLS client learns the server's signature algorithms only from the server's request for a client certificate. */
+function refusalOfOpenServer(socket: TLSSocket): string | null {
+  return socket.getSharedSigalgs().length > 0 ? null : "it does not verify its peers, and needs --peer-trusted-ca-file";
 }
 
 async function load({ files, clientFiles }: PeerTlsOptions, policy: TlsPolicy, known: Loaded | null): Promise<Loaded> {

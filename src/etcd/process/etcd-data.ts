@@ -1,6 +1,5 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Logger } from "pino";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellWord } from "../../base/text/printable.ts";
@@ -102,14 +101,12 @@ export function refuseDirectoryAboveData(data: string, flag: string): void {
  * Creates a file named like etcd's `member` directory, which stops etcd from starting here. After a rollback of the
  * image, etcd would otherwise ignore synod's files, and serve an empty store without passwords.
  */
-export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Logger): Promise<void> {
+export async function keepEtcdOut(fileSystem: FileSystem, data: string): Promise<void> {
   const text = "etcd cannot read synod's data, so this file stops it. To go back to etcd, restore a snapshot.\n";
   await fileSystem
     .open(join(data, NO_ETCD_FILE), "create")
     .then((file) => file.write(Buffer.from(text), 0).finally(() => file.close()))
     .catch((error: NodeJS.ErrnoException) => {
-      // Only warn if the file cannot be written, because a member must start on a full disk too.
-      if (error.code !== "EEXIST")
-        log.warn({ err: error }, "cannot write the file that keeps etcd out of this directory");
+      if (error.code !== "EEXIST") throw error;
     });
 }

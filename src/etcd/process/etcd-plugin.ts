@@ -47,7 +47,10 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     async afterDirectoryOpens({ fileSystem, log }) {
       if (unixPeers) await saveSocketDirectory(fileSystem, data);
       if (!asEtcd) return;
-      await keepEtcdOut(fileSystem, data, log);
+      // Only warn if the file cannot be written, because a member must start on a full disk too.
+      await keepEtcdOut(fileSystem, data).catch((error: unknown) =>
+        log.warn({ err: error }, "cannot write the file that keeps etcd out of this directory"),
+      );
       await rememberFlag(fileSystem, data, forceNewCluster !== undefined);
     },
     attach: (host) => new AttachedEtcd(options, etcdSettings, host, removed.resolve),
@@ -103,7 +106,7 @@ class AttachedEtcd implements AttachedPlugin {
       logins: this.#settings.logins,
       attributes: this.#attributes,
       memberRules: asEtcd ? this.#options : null,
-      joining: () => asEtcd && host.expectsCluster() && this.#reconciler.isJoining,
+      joining: () => host.expectsCluster() && this.#reconciler.isJoining,
     });
     await this.#endpoint.listen(data);
   }

@@ -9,6 +9,7 @@ import { count } from "../../base/text/printable.ts";
 import { byteCounter, type Narrator } from "../../base/text/progress.ts";
 import { type NewMember, writeDataDir } from "../../backup/restore/restore-member.ts";
 import { openStore } from "../../backup/archive/backup-location.ts";
+import { keepEtcdOut } from "../process/etcd-data.ts";
 
 export interface ImportFlags extends NewMember {
   readonly fromEtcd: string;
@@ -36,9 +37,11 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
   describe(snapshot, narrator);
 
   // Create the data directory only now, so that an invalid snapshot leaves nothing behind.
-  await writing(data, () =>
-    fileSystem.makeDirectory(directory).then(() => requireFreeDirectory(fileSystem, directory)),
-  );
+  await writing(data, async () => {
+    await fileSystem.makeDirectory(directory);
+    await requireFreeDirectory(fileSystem, directory);
+    await keepEtcdOut(fileSystem, directory);
+  });
   const state = snapshot.keys.finish(snapshot.leases);
   const made = await writeDataDir(flags, { state }, progress);
   if (made === null) return { hasLogins: false };

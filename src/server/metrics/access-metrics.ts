@@ -16,7 +16,7 @@ export class AccessMetrics {
     this.#plain = counter(
       registry,
       "synod_plain_requests_total",
-      "Requests served without TLS or without credentials. An open stream counts once a second.",
+      "Requests served without TLS or without credentials under Accept, including each lease renewal on the etcd port. A client with an open watch or WebSocket also counts once a second.",
     );
     this.#refusals = counter(
       registry,

@@ -1,6 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
+import { askIdentity } from "../../engine/calls/attempt.ts";
+import { QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
@@ -24,19 +26,38 @@ import type { HelloFrame } from "../../engine/transport/hello.ts";
 export interface LinkTls {
   /** Whether the other end of every link has proved that it is a member. */
   readonly verifiesPeers: boolean;
-  dialTls(host: string): DialTls;
+  /** With `mutual`, it also refuses a peer that does not ask for this member's certificate. */
+  dialTls(host: string, mutual?: boolean): DialTls;
 }
 
-const routeOf = (tls: LinkTls | null, unix: boolean): Route => ({ unix, tls: tls?.dialTls.bind(tls) });
+function routeOf(tls: LinkTls | null, unix: boolean, mutual = false): Route {
+  return { unix, tls: tls === null ? undefined : (host) => tls.dialTls(host, mutual) };
+}
 
-/** The `fetch` for all HTTP calls to other members. It protects them in the same way as the links between members. */
+/**
+ * The `fetch` for all HTTP calls to other members. It protects them in the same way as the links between members.
+ *
+ * A member that verifies its peers refuses to call an empty member that does not, because that one would pass the data
+ * on to anybody. Every bootstrap, restore and `member add` begins with such a call. A member that has a cluster already
+ * is exempt, so that verification can be turned on or off one member at a time, as in etcd.
+ */
 export function fetchForPeers(
   { keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">,
   tls: LinkTls | null,
   names: NameLookup,
 ): Fetch {
   if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
-  return boundedFetch(fetchWith({ route: { ...routeOf(tls, unixPeers), lookup: names.forSocket } }));
+  const fetchOver = (mutual: boolean): Fetch =>
+    boundedFetch(fetchWith({ route: { ...routeOf(tls, unixPeers, mutual), lookup: names.forSocket } }));
+  const [toAny, toVerifying] = [fetchOver(false), fetchOver(true)];
+  if (tls?.verifiesPeers !== true) return toAny;
+  return (url, init) =>
+    toVerifying(url, init).catch(async (error: unknown) => {
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNTRUSTED") throw error;
+      const identity = await askIdentity(toAny, new URL(url).origin, QUESTION_MS);
+      if (typeof identity?.cluster !== "string") throw error;
+      return toAny(url, init);
+    });
 }
 
 /** HTTP calls to other members that resolve host names the same way as links do. */

@@ -66,6 +66,6 @@ export interface PluginHost<S> extends DirectoryParts {
   ownAddress(): string | null;
   /** Resolves once the member has looked for a cluster that ran here before. */
   lookedForCluster(): Promise<void>;
-  /** Whether this member, if it is empty, waits for a cluster that exists. */
+  /** Whether this member, if it is empty, waits for a cluster that exists or is being restored. */
   expectsCluster(): boolean;
 }

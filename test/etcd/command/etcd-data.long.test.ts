@@ -65,6 +65,20 @@ describe.runIf(hasNetworks() && HAS_TOOLS)("synod's data (needs root and etcd's 
     await machine.start("etcd").prints("move etcd's files (usually default.etcd/member)");
   });
 
+  test("stops a real etcd right after an import, on every member", async () => {
+    const [machine] = await Machine.create(1);
+    const real = `${findTool("etcd")}`;
+    const old = await machine.start(real).prints(READY);
+    await machine.run("etcdctl snapshot save etcd.db");
+    await old.stop("SIGKILL");
+    const peers = "--peers a=127.0.0.1:7401,b=127.0.0.1:7402";
+    for (const name of ["a", "b"]) {
+      await machine.run(`synod import --from-etcd etcd.db --data ${name} --name ${name} ${peers}`);
+      await machine.start(`${real} --data-dir ${name}`).prints("cannot access member directory");
+      await machine.start(`synod node --without-key --data ${name} --name ${name} ${peers}`).prints("listening");
+    }
+  });
+
   test("can be restored from an old snapshot without using a revision twice", async () => {
     const [machine] = await Machine.create(1);
     const lost = await machine.start("etcd --data-dir lost").prints(READY);

@@ -5,10 +5,14 @@ import https from "node:https";
 import { connect, createServer, type Server } from "node:net";
 import { pipeline } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
-import { CA, issue, revocationList, ROOT_CA } from "./authority.ts";
+import { importEmptySnapshot } from "../snapshot/import-empty.ts";
+import { CA, issue, PEER, revocationList, ROOT_CA } from "./authority.ts";
 import { certified, file, type Flags, directory, freeUrl, PATIENCE, start } from "./members.ts";
 
 const portOf = (url: string): number => Number(new URL(url).port);
+
+const DOES_NOT_VERIFY = "it does not verify its peers";
+const unverifying = (): Flags => ({ "peer-cert-file": file(PEER.cert), "peer-key-file": file(PEER.key) });
 
 async function listen(server: Server, url: string): Promise<void> {
   onTestFinished(() => void server.close());
@@ -122,8 +126,45 @@ it("a cluster keeps its data when it turns on TLS, and then admits only a new me
   await expect.poll(a.log, PATIENCE).toContain("Cannot trust");
   expect(impostor.service.identity().cluster).toBeNull();
   await impostor.stop();
+  const open = await start(url, { ...joining, ...unverifying() });
+  await expect.poll(a.log, PATIENCE).toContain(DOES_NOT_VERIFY);
+  await expect.poll(open.log, PATIENCE).toContain("this member has no --peer-trusted-ca-file");
+  expect(open.service.identity().cluster).toBeNull();
+  await open.stop();
   const b = await start(url, { ...joining, ...certified() });
   await expect.poll(() => b.service.status().role, PATIENCE).not.toBe("learner");
   expect(await b.etcd("kv/range", { key: entry.key })).toMatchObject({ kvs: [entry] });
   expect(JSON.stringify(await b.etcd("cluster/member/list"))).toContain(a.url);
+});
+
+it.each([
+  ["a bootstrap", "TLS1.2"],
+  ["an import", "TLS1.3"],
+])("%s waits for a member that does not verify its peers, with %s", async (how, version) => {
+  const [urlA, urlB] = [await freeUrl(), await freeUrl()];
+  const common = { "initial-cluster": `a=${urlA},b=${urlB}`, "tls-max-version": version };
+  const [dataA, dataB] = [directory(), directory()];
+  if (how === "an import") {
+    const peers = `a=${new URL(urlA).host},b=${new URL(urlB).host}`;
+    await importEmptySnapshot(dataA, "a", peers);
+    await importEmptySnapshot(dataB, "b", peers);
+  }
+  const flagsB = { ...common, name: "b", "data-dir": dataB };
+  const open = await start(urlB, { ...flagsB, ...unverifying() });
+  const a = await start(urlA, { ...common, "data-dir": dataA, ...certified() });
+  await expect.poll(() => a.service.status().waiting, PATIENCE).toContain(DOES_NOT_VERIFY);
+  expect(open.service.identity().cluster).toBeNull();
+  await open.stop();
+  await (await start(urlB, { ...flagsB, ...certified() })).ready();
+});
+
+it("a member that has joined can stop verifying its peers, and still counts as running", async () => {
+  const { a, b } = await startPair(certified());
+  await b.stop();
+  const { "initial-cluster": list = "", "data-dir": data } = b.flags as Flags;
+  const open = await start(b.url, { name: "b", "initial-cluster": list, "data-dir": data as string, ...unverifying() });
+  await open.ready();
+  await open.etcd("kv/put", { key: btoa("key") });
+  await a.stop();
+  await expect(start(a.url, { ...a.flags, "force-new-cluster": "true" })).rejects.toThrow("still runs on b");
 });
