@@ -46,7 +46,7 @@ it("the command in `synod status` brings back a cluster whose volumes were resto
       ({ output } = await synod(["status", "--endpoint", at(name).url]));
       expect(output).toMatch(/The directories of a, b are old copies.* c has the newest data/);
       expect(output).toMatch(/^a +fenced \(copied\): /m);
-      expect(output).not.toContain("Start the members that are down");
+      expect(output).not.toContain("cannot reach a majority");
     }
 
     await members.stopAll();

@@ -21,7 +21,7 @@ export interface LinkStatus extends Readonly<LinkCounters> {
   /** The last address dialed; null if it is unknown or the peer is not in our list. */
   readonly address: string | null;
   readonly queuedBytes: number;
-  /** Why either side refused the last connection attempt; null if none was refused since the link was last up. */
+  /** Why either side refused the last connection attempt; null once the link is up, or the peer is unreachable. */
   readonly refused: string | null;
 }
 

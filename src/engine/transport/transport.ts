@@ -265,7 +265,11 @@ export class Transport {
         const refusal = { code: CLOSE.unproven, message, hello: null };
         this.#listener.onRefused?.({ ...refusal, dialled: peer.memberId, by: "us" });
       },
-      unreachable: (cause) => this.#listener.onUnreachable?.(peer.status(), cause),
+      unreachable: (cause) => {
+        // The peer may have stopped since it refused us, and an old refusal would suggest that it still runs.
+        peer.refused = null;
+        this.#listener.onUnreachable?.(peer.status(), cause);
+      },
       opened: (ws, socket) => {
         peer.greeting = this.#connection(ws, socket, peer);
         peer.greeting.begin();

@@ -22,3 +22,15 @@ it.each(["10.0.0.N:7400", "etcd-N.etcd-headless.prod.svc.cluster.local:2380"])(
   "members at %s have no controller, so they are told how to move",
   (address) => expect(adviceFor((ordinal) => address.replace("N", `${ordinal}`))).toContain("`synod member move`"),
 );
+
+it("does not advise a recovery on Kubernetes while a majority runs and refuses the links", () => {
+  const voters = [0, 1, 2].map((ordinal) => ({
+    id: `${ordinal}`,
+    name: `m${ordinal}`,
+    address: memberAddress(resource(), ordinal),
+  }));
+  const peers = voters.slice(1).map((voter) => ({ ...voter, link: "down", refused: "wrong key" }) as const);
+  const advice = explainLostVoters({ id: "0", configuration: { voters, learners: [] }, peers });
+  expect(advice).toMatch(/refused: wrong key.*kubectl describe/);
+  expect(advice).not.toContain("recover");
+});
