@@ -145,7 +145,7 @@ it("TLS, metrics, synod status and synod member work", async () => {
   const url = `http://${cluster.addressOf("a")}`;
   expect((await fetch(`${url}/v1/members`)).status).toBe(426);
   expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^synod_\w*leader/m);
-  expect(await synod(cluster, "status")).toMatch(/^0\n[^]*leader/);
+  expect(await synod(cluster, "status")).toMatch(/^0\n[^]*leader[^]*\nCluster .*\s*$/);
   expect(await synod(cluster, "member", "remove", "c")).toMatch(/^0\n/);
   expect(await c.failed).toMatchObject({ code: "SYNOD_ERR_LEFT" });
   expect(await a.execute(1)).toBe(1);
