@@ -23,7 +23,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { shellWord } from "../../base/text/printable.ts";
 
 const NO_LEADER =
-  "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
+  "The cluster exists, but no leader answers. Start those of its members that are down. If most of them have lost their data, use synod recover.";
 const NEEDS_RESERVATION =
   "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.";
 const LOST_DATA =
