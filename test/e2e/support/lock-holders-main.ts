@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SynodClient } from "synod";
 import { CONTROL_PORT, type LoadSettings } from "../../harness/kubernetes/load/settings.ts";
 
-/** What one client has seen. */
+/** The record of one client. */
 export interface Holder {
   /** The member that it reached first. */
   readonly member: string;
