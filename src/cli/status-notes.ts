@@ -106,7 +106,7 @@ function uncheckedNote(others: Answers["others"]): string {
   const names = others.filter(({ peer, found }) => found === null && peer.link === "up").map(({ peer }) => peer.name);
   if (names.length === 0) return "";
   return note(
-    `Not checked from here: the disks and security files of ${names.join(", ")}. To ask them, give --endpoint a URL for each member.`,
+    `Not checked from here: the disks and security files of ${names.join(", ")}. To ask them, give --endpoint a URL for each member, or set SYNOD_KEY_DIR in place of SYNOD_CREDENTIALS.`,
   );
 }
 

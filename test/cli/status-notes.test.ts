@@ -54,7 +54,7 @@ const MOVE =
   "If members have new addresses, run `synod member move` with the URLs of all members. " +
   "Under `synod etcd`, restore the old addresses instead, and move one member at a time.";
 const unchecked = (names: string): string =>
-  `Not checked from here: the disks and security files of ${names}. To ask them, give --endpoint a URL for each member.`;
+  `Not checked from here: the disks and security files of ${names}. To ask them, give --endpoint a URL for each member, or set SYNOD_KEY_DIR in place of SYNOD_CREDENTIALS.`;
 const update = (who: string): string =>
   `The update is not complete: new kinds of requests are refused until ${who} the new release.`;
 

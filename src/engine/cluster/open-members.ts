@@ -13,6 +13,6 @@ export function explainOpenMembers(members: readonly (Pick<Status, "name"> & Par
 export function describeOpenMembers(names: readonly string[]): string {
   return (
     `Other members require authentication, but ${names.join(" and ")} would serve all data without it. ` +
-    "Copy their whole key directory there, with access.json and tls.pem, and start every member with --secure."
+    "Copy access.json and tls.pem to the key directory of every member, and start each with --secure."
   );
 }
