@@ -50,7 +50,8 @@ export type KeyWrite =
       readonly type: "put";
       readonly key: Uint8Array;
       readonly value: Uint8Array;
-      readonly lease: LeaseId;
+      /** Null keeps the key's lease. The key must then exist. */
+      readonly lease: LeaseId | null;
       readonly ttlMs?: number | undefined;
     }
   | { readonly type: "delete"; readonly key: Uint8Array };

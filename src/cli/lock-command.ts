@@ -67,7 +67,8 @@ async function runLocked(
   // Keep the child command's exit code here, so that it is returned even if the lock is lost right after the exit.
   let outcome = null as Outcome;
   const work = async (lock: Lock, scope: HeldScope<string>): Promise<void> => {
-    const run = (): Promise<Outcome> => runWhileHeld(lock, command, true);
+    const run = (): Promise<Outcome> =>
+      runWhileHeld(lock, command, { waitsForJob: true, failsIfStopped: period !== null });
     outcome = await (period === null ? run() : runOnce(lock, scope, run, period));
   };
   try {

@@ -19,6 +19,19 @@ it("a registration that gets no watch keeps its lease, and still restores its ke
   await expect.poll(() => client.get("a")).toMatchObject({ lease });
 });
 
+it("a mirror at the quota warns at once, is not current, and catches up when there is room", async () => {
+  const { client, service, warnings } = await start();
+  const watches = vi.spyOn(service, "watch").mockImplementation(refuse);
+  const mirror = await client.mirror("a");
+  await eventually(() => warnings.length > 0, "the client warns");
+  expect([watches.mock.calls.length < 12, mirror.isCurrent, mirror.error]).toEqual([true, false, null]);
+  await client.put("a", "1");
+  await eventually(() => watches.mock.calls.length > 2, "the mirror tries again");
+  watches.mockRestore();
+  await eventually(() => mirror.isCurrent, "the mirror is current");
+  expect([mirror.get("a"), warnings.map(({ code }) => code)]).toEqual(["1", ["SYNOD_ERR_QUOTA"]]);
+});
+
 it("the quota refuses a new watch, but one that fails over waits for room", async () => {
   const { client, api, service, port } = await start();
   const watch = client.watch("a");

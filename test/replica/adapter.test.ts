@@ -17,6 +17,14 @@ const NOT_PLAIN = [
   Symbol(),
   new URL("a:b"),
   new (class extends Map {})(),
+  new (class WithField extends Date {
+    zone = "Europe/Berlin";
+  })(),
+  new (class WithMethod extends Date {
+    override getHours(): number {
+      return 0;
+    }
+  })(),
   new Int8Array(),
   new Set([{}]),
   cycle,

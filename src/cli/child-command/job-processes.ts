@@ -104,12 +104,17 @@ find_processes() {
 }
 export LC_ALL=C PATH="$PATH:/usr/bin:/bin"`;
 
+/** The environment of synod's own scripts. TMOUT, SHELLOPTS or an exported function would change what bash does. */
+export function scriptEnvironment(): NodeJS.ProcessEnv {
+  return { PATH: process.env["PATH"] };
+}
+
 /** Finds the first session on a terminal with `FIND_PROCESSES`. Returns null if that fails. */
 export function findWithShell({ command, pids }: JobRoots, runId: string): number[] | null {
   const script = `runId=$1 session=$2 command=$3 pids=$4 sessions= ${FIND_PROCESSES}; find_processes`;
   const args = [runId, String(ownStat()?.session ?? ""), String(command ?? ""), pids.join(" ")];
   // Run the search script in its own session, so that it survives Ctrl-C.
-  const options = { encoding: "utf8", detached: true } as const;
+  const options = { encoding: "utf8", detached: true, env: scriptEnvironment() } as const;
   const { status, stdout } = spawnSync("/bin/sh", ["-c", script, "sh", ...args], options);
   return status === 0 && stdout !== "" ? (stdout.split(":")[0]?.match(/\d+/g) ?? []).map(Number) : null;
 }

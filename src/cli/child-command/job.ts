@@ -72,8 +72,8 @@ export class Job {
   }
 
   /**
-   * Passes on the signals that synod gets, until the returned function is called. SIGUSR1 and SIGUSR2 go to the command
-   * alone, because they would end children that do not expect them.
+   * Passes on the signals that synod gets, until the returned function is called. A reload, SIGUSR1 and SIGUSR2 go to
+   * the command alone, because they would end children that do not expect them.
    */
   forwardSignals(): () => void {
     const forget = (): unknown => this.#sessions.some((session) => session !== this.#child?.pid) && this.search();
@@ -88,8 +88,7 @@ export class Job {
         const isKeyPress = ["SIGINT", "SIGQUIT"].includes(signal) && isInForeground();
         if (!isKeyPress) for (const pid of this.#pids) signalProcess(pid, signal);
       }),
-      onSignals(reloadSignals, (signal) => this.#signalGroup(signal)),
-      onSignals(USER_SIGNALS, (signal) => this.#child?.kill(signal)),
+      onSignals([...reloadSignals, ...USER_SIGNALS], (signal) => this.#child?.kill(signal)),
     ];
     return () => cleanUp.forEach((step) => step());
   }

@@ -1,5 +1,6 @@
 import type { Lock } from "../../client/coordination/held-lock.ts";
-import { untilAborted } from "../../base/time/abort-signals.ts";
+import { EitherSignal, untilAborted } from "../../base/time/abort-signals.ts";
+import { printNotice } from "../output.ts";
 import { endJob, waitForJob } from "./job-end.ts";
 import { Job } from "./job.ts";
 import { exitCodeOf, onStopSignal } from "./signals.ts";
@@ -20,13 +21,24 @@ export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confir
 /** The exit code for synod, or null if the lock was lost. */
 export type Outcome = number | null;
 
+/** What a success needs besides the command's exit code 0. */
+interface SuccessRules {
+  /** The rest of the job ends by itself. synod waits for that. */
+  readonly waitsForJob?: boolean;
+  /** No stop signal came before the command exited. Many scripts exit with 0 from their `trap`, with the work undone. */
+  readonly failsIfStopped?: boolean;
+}
+
 /**
  * Runs a command while the lock is held. Resolves once its whole job has ended; the caller must still release the lock.
- * With `waits`, the command's success counts only if the rest of the job then ends by itself.
  *
  * If the lock is lost, the job is ended before anybody else can take the lock. Signals are forwarded to the command.
  */
-export async function runWhileHeld(lock: HeldLock, command: readonly string[], waits = false): Promise<Outcome> {
+export async function runWhileHeld(
+  lock: HeldLock,
+  command: readonly string[],
+  { waitsForJob = false, failsIfStopped = false }: SuccessRules = {},
+): Promise<Outcome> {
   const runId = terminalRunId();
   const watchdog = new Watchdog(lock.key, runId);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
@@ -45,8 +57,15 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[], w
     extend();
     cleanUp.push(job.forwardSignals());
     let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
-    if (waits && outcome === 0 && !stop.signal.aborted) {
-      const hasEnded = await waitForJob(job, AbortSignal.any([stop.signal, lock.lost]));
+    if (failsIfStopped && outcome === 0 && stop.signal.aborted) {
+      printNotice(
+        `synod: the command exited with 0 after ${stop.signal.reason}. That is no success, so it may run again.\n`,
+      );
+      outcome = exitCodeOf(stop.signal.reason);
+    }
+    if (waitsForJob && outcome === 0 && !stop.signal.aborted) {
+      const interrupted = new EitherSignal(stop.signal, lock.lost);
+      const hasEnded = await waitForJob(job, interrupted.signal).finally(() => interrupted.end());
       if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
       if (watchdog.hasFired) outcome = null;
     }

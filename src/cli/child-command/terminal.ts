@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { hasControllingTerminal, ignoredSignals } from "../../base/system/nohup.ts";
 import { findWithShell } from "./job-processes.ts";
-import { statOf } from "./process-stat.ts";
+import { ownStat } from "./process-stat.ts";
 
 /**
  * Returns a random run id if the command shares synod's terminal. Such a command must also share synod's process group,
@@ -21,7 +21,7 @@ export function terminalRunId(): string | null {
 
 /** Whether the terminal sends its Ctrl-C to synod's group. */
 export function isInForeground(): boolean {
-  const stat = statOf("self");
+  const stat = ownStat();
   if (stat !== null) return stat.group === stat.foregroundGroup;
   return String(spawnSync("ps", ["-o", "state=", "-p", String(process.pid)]).stdout).includes("+");
 }

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import type { Duplex } from "node:stream";
 import { printNotice } from "../output.ts";
-import { FIND_PROCESSES, type JobRoots } from "./job-processes.ts";
+import { FIND_PROCESSES, type JobRoots, scriptEnvironment } from "./job-processes.ts";
 import { ownStat } from "./process-stat.ts";
 import { signalProcess } from "./signals.ts";
 
@@ -101,6 +101,7 @@ export class Watchdog {
     // Start the watchdog in its own process group, so that a signal to synod's group does not reach it.
     const shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", ...args], {
       detached: true,
+      env: scriptEnvironment(),
       stdio: ["ignore", "ignore", "ignore", "pipe"],
     });
     this.#group = shell.pid;

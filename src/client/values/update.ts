@@ -37,7 +37,9 @@ export async function update<V>(
       const value = await orAborted(Promise.resolve(change(record && wholeValue(scope, record))), late.signal);
       const bytes = valueOf(format.encode(value, "The result of the function"));
       try {
-        const put = { type: "put", key, value: bytes, lease: record?.lease ?? NO_LEASE } as const;
+        // Keep the key's lease without naming it, because it may belong to another principal.
+        const lease = (record?.lease ?? NO_LEASE) === NO_LEASE ? NO_LEASE : null;
+        const put = { type: "put", key, value: bytes, lease } as const;
         const unchanged = { ...left(), guards, prevRevision: record?.modRevision ?? 0 };
         const startsTtl = ttlMs !== undefined && (sliding || put.lease === NO_LEASE);
         return { value, ...(await raw.writeKey(startsTtl ? { ...put, lease: NO_LEASE, ttlMs } : put, unchanged)) };

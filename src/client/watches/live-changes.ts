@@ -14,8 +14,8 @@ export interface Part<T> {
   readonly isRead?: true;
 }
 
-/** Callbacks for when a watch starts to deliver changes, and when it is interrupted. */
-export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted">;
+/** Callbacks for when a watch starts to deliver changes, and when it is interrupted, and whether it waits for room. */
+export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted" | "waitsForRoom">;
 
 export interface LiveRequest extends WatchOptions, DataRange {
   readonly continuity?: Continuity | undefined;
@@ -50,6 +50,7 @@ export class LiveChanges<T> {
     this.#decode = decode;
     this.#signal = signal;
     this.#subscription = new Subscription(host, request, {
+      waitsForRoom: request.continuity?.waitsForRoom ?? false,
       begun: () => {
         request.continuity?.begun();
         this.onBegun();

@@ -184,6 +184,8 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
  * still to come, and its member may be behind. So this asks a quorum.
  */
 class CatchUp implements Continuity {
+  /** A mirror's watch begins after `mirror()` has resolved, and after each compaction. No caller could get its error. */
+  readonly waitsForRoom = true;
   readonly #scope: Scope<unknown>;
   readonly #range: KeyRange;
   #revision = 0;

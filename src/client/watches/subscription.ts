@@ -27,6 +27,8 @@ export interface WatchHost {
 }
 
 export interface SubscriptionEvents {
+  /** Whether the watch waits at the quota `maxWatches` from its start, and warns at once, instead of failing. */
+  readonly waitsForRoom: boolean;
   /** From now on no change is missed. Called each time that the watch begins on a member. */
   begun(): void;
   /** No changes arrive until the next `begun`, if there is one. */
@@ -51,6 +53,7 @@ export class Subscription {
   #state: "idle" | "watching" | "waiting" | "stopped" | "closed" = "idle";
   #failures = 0;
   #hasBegun = false;
+  #hasWarned = false;
   /** Cancels the watch on its member, or the pending retry. */
   #cancel: () => void = () => {};
 
@@ -80,6 +83,7 @@ export class Subscription {
           this.#next ??= from;
           this.#failures = 0;
           this.#hasBegun = true;
+          this.#hasWarned = false;
           this.#events.begun();
         },
         changes: (batch) => {
@@ -126,7 +130,9 @@ export class Subscription {
     this.#events.interrupted();
     // A watch that has begun also retries after a quota error. Each member counts the quota separately, so a failover
     // can exceed it although nobody has added a watch.
-    const lacksRoom = error.code === "SYNOD_ERR_BUSY" || (error.code === "SYNOD_ERR_QUOTA" && this.#hasBegun);
+    const { waitsForRoom } = this.#events;
+    const isAtQuota = error.code === "SYNOD_ERR_QUOTA";
+    const lacksRoom = error.code === "SYNOD_ERR_BUSY" || (isAtQuota && (this.#hasBegun || waitsForRoom));
     if (!lacksRoom && !error.kind.retryable && error.code !== "SYNOD_ERR_FENCED") {
       this.#state = "stopped";
       return this.#events.failed(error);
@@ -134,7 +140,9 @@ export class Subscription {
     this.#state = "waiting";
     const bounds = lacksRoom ? BUSY_BACK_OFF : BACK_OFF;
     this.#failures += 1;
-    if (this.#failures === WARN_AT_FAILURE) this.#host.warn(error);
+    const deservesWarning = this.#failures >= WARN_AT_FAILURE || (isAtQuota && waitsForRoom);
+    if (deservesWarning && !this.#hasWarned) this.#host.warn(error);
+    this.#hasWarned ||= deservesWarning;
     this.#cancel = this.#host.clock.schedule(backOffMs(bounds, this.#failures, this.#host.clock.random()), () => {
       this.#state = "idle";
       this.#host.connect(this);

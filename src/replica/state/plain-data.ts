@@ -104,8 +104,15 @@ export function kindOf(value: unknown): Kind | undefined {
   if (isPlainObject(value)) return "object";
   // Refuse an object whose prototype belongs to no class, as after an assignment to `__proto__`.
   if (!Object.hasOwn(prototype, "constructor") || typeof prototype.constructor !== "function") return undefined;
-  // Also test with `instanceof`, because fake timers replace `Date` with a class of another name.
-  return CLASSES.get(prototype.constructor.name) ?? (value instanceof Date ? "date" : undefined);
+  // Also test with `instanceof`, because fake timers replace `Date` with a subclass of another name.
+  return CLASSES.get(prototype.constructor.name) ?? (value instanceof Date && addsNothing(value) ? "date" : undefined);
+}
+
+/** Whether an object has no more fields and methods than its built-in class. A copy would lose those of a TZDate. */
+function addsNothing(object: object): boolean {
+  const parent = Object.getPrototypeOf(object) as object;
+  const isBuiltInPrototype = Object.getPrototypeOf(parent) === null;
+  return isBuiltInPrototype || (Reflect.ownKeys(object).every((key) => key === "constructor") && addsNothing(parent));
 }
 
 export function isContainer(kind: Kind | undefined): kind is Container {

@@ -264,6 +264,17 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
       expect([await run.number("exit"), isAlive(await run.number("worker"))]).toEqual([0, false]);
     });
 
+    it("is no success for --once-in if its command exits with 0 after a stop signal", async () => {
+      await forAll(Object.fromEntries(SESSIONS.map((session) => [session, session])), async (session) => {
+        const script = `set -e; trap 'rm -f tmp; exit' INT TERM EXIT; sh -c 'echo "worker $$."; exec sleep 600'`;
+        const run = await start("lock --once-in 3600", script, { session });
+        await run.number("worker");
+        await run.signal("SIGTERM");
+        const isReported = (await run.number("exit")) === 143 && run.output.includes("exited with 0 after SIGTERM");
+        return isReported && !(await hasRecordedSuccess(run));
+      });
+    });
+
     it.each(["elect", "register"])("is ended by %s, after the last lines of its log", async (command) => {
       const run = await start(command, `${HELPER}; exec > >(cat; sleep 0.2; echo last line)`);
       const helper = await run.number("worker");
@@ -285,6 +296,20 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     expect(isAlive(worker)).toBe(true);
     await run.signal("SIGSTOP");
     expect(await endsBeforeRival(run)).toBe(true);
+  });
+
+  it("has a watchdog that the caller's environment does not change, although /bin/sh is bash", async () => {
+    const variables = ["TMOUT=1", "SHELLOPTS=errexit", "BASH_FUNC_sleep%%=() { :; }"];
+    await forAll(Object.fromEntries(variables.map((variable) => [variable, variable])), async (variable) => {
+      const wrapper = join(scratch.directory(), "synod");
+      writeFileSync(wrapper, `mount --bind /bin/bash /bin/sh; exec env '${variable}' ${process.execPath} ${MAIN} "$@"`);
+      const env = { SYNOD: `unshare --mount sh ${wrapper}` };
+      const run = await start("lock --ttl 6", `/bin/sleep 3; echo "worker $$."; exec /bin/sleep 600`, { env });
+      await run.says(/worker|exit/);
+      if (run.output.includes("exit")) return false;
+      await run.signal("SIGSTOP");
+      return await endsBeforeRival(run);
+    });
   });
 
   it("leaves no watchdog behind once it has ended, even if synod was killed", async () => {
@@ -338,19 +363,19 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
   });
 
   describe.each(["elect", "register"])("under %s", (command) => {
-    const SERVER = `trap 'echo reloaded' HUP; echo "worker $$."; while :; do read < go && exit 3; done`;
+    const SERVER = `trap 'echo reloaded' HUP; sleep 600 & echo "worker $!."; while :; do read < go && exit 3; done`;
     const keys = async ({ name }: Run) => (await client.range(name, { ownKeys: true })).items;
 
-    it("is reloaded by SIGHUP, and keeps its key", async () => {
+    it("is reloaded by SIGHUP, which spares its workers, and keeps its key", async () => {
       const run = await start(command, SERVER);
-      await run.number("worker");
+      const worker = await run.number("worker");
       await expect.poll(() => keys(run)).toHaveLength(1);
       const before = await keys(run);
       for (const count of [1, 2]) {
         await run.signal("SIGHUP");
         await run.says(new RegExp(`(reloaded.*){${count}}`, "s"));
       }
-      expect(await keys(run)).toEqual(before);
+      expect([await keys(run), isAlive(worker)]).toEqual([before, true]);
       await run.go();
       expect([await run.number("exit"), run.output.match(/reloaded/g)?.length]).toEqual([3, 2]);
     });

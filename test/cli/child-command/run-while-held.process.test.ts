@@ -39,7 +39,7 @@ class FakeLock implements HeldLock {
 /** Runs a shell script that can write process ids to the file $PIDS. */
 function runScript(lock: FakeLock, script: string): { outcome: Promise<number | null>; pids: () => number[] } {
   const file = join(scratch.directory(), "pids");
-  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`], true);
+  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`], { waitsForJob: true });
   return { outcome, pids: () => (existsSync(file) ? readFileSync(file, "utf8").trim().split("\n").map(Number) : []) };
 }
 

@@ -41,6 +41,8 @@ export class JobRun extends Program {
         WORKER,
         RUN: directory,
         ...env,
+        // This marks the watchdog too, which gets no other variable.
+        PATH: `${env?.["PATH"] ?? process.env["PATH"]}:${directory}`,
       },
       directory,
       { detached: true },
@@ -61,7 +63,7 @@ export class JobRun extends Program {
 
   /** All processes of this run, also daemons and the watchdog, as a service manager would find them. */
   processes(): number[] {
-    const belongs = (pid: number): boolean => readProc(pid, "environ").includes(`RUN=${this.directory}\0`);
+    const belongs = (pid: number): boolean => readProc(pid, "environ").includes(`${this.directory}\0`);
     return readdirSync("/proc").map(Number).filter(belongs);
   }
 }

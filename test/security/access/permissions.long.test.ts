@@ -228,6 +228,16 @@ describe("a client with the prefix locks/", () => {
     expect(await jobs.get("jobs/leased")).toBeNull();
   });
 
+  it("can update a key that has the lease of another client, and the key keeps that lease", async () => {
+    const [all, locks] = [cluster.client(secret("all")), cluster.client(secret("locks"))];
+    await all.update("locks/hits", () => "1", { ttlMs: 600_000 });
+    const { lease } = (await all.get("locks/hits")) ?? {};
+    expect(lease).toEqual(expect.any(String));
+    for (const options of [{}, { ttlMs: 1_000 }]) await locks.update("locks/hits", (hits) => `${hits}1`, options);
+    expect(await all.get("locks/hits")).toMatchObject({ value: "111", lease });
+    await all.delete("locks/hits");
+  });
+
   it("can take and hand over a lock under its prefix", async () => {
     const first = await holdLock(cluster.client(secret("locks")), "locks/job");
     expect((await cluster.client(secret("locks")).range("locks/job/")).count).toBe(0);
