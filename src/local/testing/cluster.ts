@@ -144,7 +144,7 @@ export class Cluster implements AsyncDisposable {
    * rejects.
    */
   async close(): Promise<void> {
-    await Promise.allSettled(this.#clients.splice(0).map((client) => client.close({ timeoutMs: DRAIN_MS })));
+    await Promise.allSettled(this.#clients.map((client) => client.close({ timeoutMs: DRAIN_MS })));
     await this.#supervisor.close();
   }
 

@@ -98,3 +98,14 @@ describe("a test that does not close its cluster", () => {
     expect(execFileSync("ps", ["-Awwo", "args"], { encoding: "utf8" })).not.toContain(directory);
   });
 });
+
+it("a second close() leaves the members running until the clients have drained", async () => {
+  await using cluster = await startCluster();
+  await cluster.client.withLock("l", async () => {
+    void cluster.close();
+    void cluster.close();
+    await new Promise(setImmediate);
+    // `connect` throws as soon as the members have been told to stop.
+    expect(() => cluster.connect()).not.toThrow();
+  });
+});
