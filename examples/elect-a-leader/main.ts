@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SynodClient } from "synod";
 
 const synod = new SynodClient();
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void synod.close());
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => void synod.close());
 
 await synod.whileLeading("billing", async ({ client, signal, token }) => {
   console.log(`${hostname()}-${process.pid} leads with the token ${token}.`);

@@ -3,7 +3,7 @@ import { SynodClient } from "synod";
 
 const name = `${hostname()}-${process.pid}`;
 const stop = new AbortController();
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
 
 const client = new SynodClient();
 // Usually the value is the address at which the instance serves.

@@ -7,7 +7,7 @@ const { RECEIVER } = process.env;
 const replica = `${hostname()}-${process.pid}`;
 
 const synod = new SynodClient();
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void synod.close());
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => void synod.close());
 
 /** The work. It takes no signal, so a deploy never interrupts it. */
 async function deliver(queue: string, job: string, token: number): Promise<void> {

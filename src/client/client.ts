@@ -203,7 +203,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * An outage never rejects the call: the locks then expire with their TTL.
    *
    * @example
-   *   process.once("SIGTERM", () => void client.close({ timeoutMs: 25_000 }));
+   *   process.on("SIGTERM", () => void client.close({ timeoutMs: 25_000 }));
    */
   async close(options: CloseOptions = {}): Promise<void> {
     refuseSurplus(arguments, 1);

@@ -59,6 +59,17 @@ it.each([
   "pnpm add synod-replica",
 ])("finds that `%s` can fetch a package", (command) => expect(command.match(FETCHES)).not.toBeNull());
 
+// A supervisor such as npm or `node --watch` passes on a signal that its process group has already received.
+it("every printed signal handler stays for a second signal", () => {
+  const handlers = FILES.flatMap(({ path, text }) => {
+    const isPrinted = /\.md$|^(docs|examples|site)\//.test(path);
+    const printed = isPrinted ? text : (text.match(/^ *\*.*/gm) ?? []).join("\n");
+    return (printed.match(/\.(on|once)\((signal\b|["']SIG).*/g) ?? []).map((handler) => `${path}: ${handler}`);
+  });
+  expect(handlers.length).toBeGreaterThan(10);
+  expect(handlers.filter((handler) => handler.includes(".once("))).toEqual([]);
+});
+
 it("a guide that writes a service's data directory says who must own it, and when its member may start", () => {
   const writes = /^ *(sudo )?synod (recover|backup restore|import) .*--data \/var\/lib/m;
   const sections = FILES.filter(({ path }) => path.startsWith("docs/how-to/"))

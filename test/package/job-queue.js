@@ -27,7 +27,7 @@ const queue = defineMachine({
 
 const { NAME, PEERS, KEY, PORT } = process.env;
 const replica = await startReplica(queue, { name: NAME, data: `data/${NAME}`, peers: PEERS, key: KEY });
-process.once("SIGTERM", () => replica.close().then(() => process.exit()));
+process.on("SIGTERM", () => replica.close().then(() => process.exit()));
 await replica.ready();
 
 createServer(async (request, response) => {

@@ -40,6 +40,34 @@ it("the bank takes 30 lines, and the tutorial's commands print what it says", as
   expect(readFileSync(join(cwd, "out"), "utf8").match(/^\{.+/gm) ?? [], shell.output).toEqual(expected);
 });
 
+it.each(["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2"] as const)(
+  "the bank saves its state although %s comes twice, so a new fee spares earlier transfers",
+  async (signal) => {
+    const [[port, peerPort], directory] = [await freePorts(2), scratch.directory()];
+    const env = { NAME: "a", PORT: String(port), PEERS: `a=127.0.0.1:${peerPort}`, KEY: "c4".repeat(32) };
+    const url = `http://127.0.0.1:${port}`;
+    const start = async (code: string): Promise<Program> => {
+      const file = join(cwd, `${signal}.mts`);
+      writeFileSync(file, code);
+      const bank = new Program([process.execPath, file], env, directory);
+      scratch.onClean(() => (bank.child.kill("SIGKILL"), bank.ended));
+      await bank.says(/is ready/);
+      return bank;
+    };
+    // The bank sends the second signal itself, so that it always arrives after the first and before the snapshot.
+    const repeat = `process.once("${signal}", () => setImmediate(() => process.kill(process.pid, "${signal}")));`;
+    const bank = await start(repeat + source);
+    await fetch(url, { method: "POST", body: JSON.stringify({ from: "ada", to: "bob", amount: 30 }) });
+    bank.child.kill(signal);
+    expect(await bank.ended, bank.output).toBe(0);
+
+    const withFee = source.replace("- amount)", "- amount - 1)");
+    expect(withFee).not.toBe(source);
+    await start(withFee);
+    expect(await (await fetch(url)).json()).toEqual({ ada: 70, bob: 30 });
+  },
+);
+
 it("three processes keep the total under kills and a lost disk, and their history is linearizable", async () => {
   const [ports, directory, all] = [await freePorts(6), scratch.directory(), [0, 1, 2]];
   const PEERS = all.map((index) => `n${index}=127.0.0.1:${ports[index + 3]}`).join();
