@@ -304,10 +304,10 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
       const wrapper = join(scratch.directory(), "synod");
       writeFileSync(wrapper, `mount --bind /bin/bash /bin/sh; exec env '${variable}' ${process.execPath} ${MAIN} "$@"`);
       const env = { SYNOD: `unshare --mount sh ${wrapper}` };
-      const run = await start("lock --ttl 6", `/bin/sleep 3; echo "worker $$."; exec /bin/sleep 600`, { env });
+      const run = await start("lock --ttl 6", `/bin/sleep 3; exec sh -c "$WORKER"`, { env });
       await run.says(/worker|exit/);
       if (run.output.includes("exit")) return false;
-      await run.signal("SIGSTOP");
+      await run.signal("SIGKILL");
       return await endsBeforeRival(run);
     });
   });

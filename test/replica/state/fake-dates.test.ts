@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { copy } from "../../src/replica/state/plain-data.ts";
+import { copy } from "../../../src/replica/state/plain-data.ts";
 
 it.for<[string, () => unknown]>([
   ["Vitest's fake timers", () => vi.useFakeTimers({ now: 7 })],
