@@ -1,5 +1,7 @@
 import type { Lock } from "../../client/coordination/held-lock.ts";
 import { EitherSignal, untilAborted } from "../../base/time/abort-signals.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { pause } from "../../base/time/clock.ts";
 import { printNotice } from "../output.ts";
 import { endJob, waitForJob } from "./job-end.ts";
 import { Job } from "./job.ts";
@@ -15,6 +17,9 @@ const KILL_AFTER = 0.925;
 
 /** The exit code if the job outlasts the wait after its command's success. `timeout` has the same for its limit. */
 const CUT_OFF = 124;
+
+/** How long after the command's exit a stop signal still counts, because pm2 signals the command before synod. */
+const LATE_SIGNAL_MS = 250;
 
 export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confirm" | "onRenewed">;
 
@@ -57,6 +62,7 @@ export async function runWhileHeld(
     extend();
     cleanUp.push(job.forwardSignals());
     let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
+    if (failsIfStopped && outcome === 0) await pause(systemClock, LATE_SIGNAL_MS, stop.signal);
     if (failsIfStopped && outcome === 0 && stop.signal.aborted) {
       printNotice(
         `synod: the command exited with 0 after ${stop.signal.reason}. That is no success, so it may run again.\n`,

@@ -1,4 +1,4 @@
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -37,9 +37,16 @@ class FakeLock implements HeldLock {
 }
 
 /** Runs a shell script that can write process ids to the file $PIDS. */
-function runScript(lock: FakeLock, script: string): { outcome: Promise<number | null>; pids: () => number[] } {
+function runScript(
+  lock: FakeLock,
+  script: string,
+  failsIfStopped = false,
+): { outcome: Promise<number | null>; pids: () => number[] } {
   const file = join(scratch.directory(), "pids");
-  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`], { waitsForJob: true });
+  const outcome = runWhileHeld(lock, ["/bin/sh", "-c", `PIDS=${file}; ${script}`], {
+    waitsForJob: true,
+    failsIfStopped,
+  });
   return { outcome, pids: () => (existsSync(file) ? readFileSync(file, "utf8").trim().split("\n").map(Number) : []) };
 }
 
@@ -88,6 +95,14 @@ describe("a command under a lock", () => {
     await eventually(() => pids().length > 0, "the command runs");
     process.emit("SIGTERM", "SIGTERM");
     expect(await outcome).toBe(5);
+  });
+
+  it("counts as stopped if the signal reaches synod a moment after the command has exited of it", async () => {
+    const { outcome, pids } = runScript(new FakeLock(), "echo $$ > $PIDS", true);
+    await eventually(() => (pids()[0] ?? 0) > 0 && !pids().some(isAlive), "the command has exited");
+    await setTimeout(20);
+    process.emit("SIGTERM", "SIGTERM");
+    expect(await outcome).toBe(143);
   });
 
   it("is killed with its children before somebody else can take the lock", async () => {
