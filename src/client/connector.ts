@@ -112,7 +112,8 @@ export class Connector {
 
   /**
    * Call this if the member is not serving requests. New requests go to the next endpoint; outstanding ones can still
-   * be answered. With a single endpoint they stay, until that endpoint leads to a ready member, as a Service can.
+   * be answered. With a single endpoint, new requests stay until a new connection reaches a ready member, such as
+   * through a load balancer.
    */
   abandon(connection: ClientConnection): void {
     if (connection !== this.#chosen) return;

@@ -18,7 +18,7 @@ const KILL_AFTER = 0.925;
 /** The exit code if the job outlasts the wait after its command's success. `timeout` has the same for its limit. */
 const CUT_OFF = 124;
 
-/** How long after the command's exit a stop signal still counts, because pm2 signals the command before synod. */
+/** How long after the command's exit a stop signal still counts: pm2 signals the command first, and then synod. */
 const LATE_SIGNAL_MS = 250;
 
 export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confirm" | "onRenewed">;
@@ -30,7 +30,10 @@ export type Outcome = number | null;
 interface SuccessRules {
   /** The rest of the job ends by itself. synod waits for that. */
   readonly waitsForJob?: boolean;
-  /** No stop signal came before the command exited. Many scripts exit with 0 from their `trap`, with the work undone. */
+  /**
+   * No stop signal came before the command's exit, or just after it. Many scripts exit with 0 from their `trap`, with
+   * the work undone.
+   */
   readonly failsIfStopped?: boolean;
 }
 
@@ -48,6 +51,7 @@ export async function runWhileHeld(
   const watchdog = new Watchdog(lock.key, runId);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
   const stop = new AbortController();
+  const interrupted = new EitherSignal(stop.signal, lock.lost);
   const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => stop.abort(signal)), () => watchdog.stop()];
   try {
     extend();
@@ -62,16 +66,15 @@ export async function runWhileHeld(
     extend();
     cleanUp.push(job.forwardSignals());
     let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
-    if (failsIfStopped && outcome === 0) await pause(systemClock, LATE_SIGNAL_MS, stop.signal);
+    if (failsIfStopped && outcome === 0) await pause(systemClock, LATE_SIGNAL_MS, interrupted.signal);
     if (failsIfStopped && outcome === 0 && stop.signal.aborted) {
       printNotice(
-        `synod: the command exited with 0 after ${stop.signal.reason}. That is no success, so it may run again.\n`,
+        `synod: the command exited with 0, but synod got ${stop.signal.reason}. That is no success, so it may run again.\n`,
       );
       outcome = exitCodeOf(stop.signal.reason);
     }
     if (waitsForJob && outcome === 0 && !stop.signal.aborted) {
-      const interrupted = new EitherSignal(stop.signal, lock.lost);
-      const hasEnded = await waitForJob(job, interrupted.signal).finally(() => interrupted.end());
+      const hasEnded = await waitForJob(job, interrupted.signal);
       if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
       if (watchdog.hasFired) outcome = null;
     }
@@ -80,6 +83,7 @@ export async function runWhileHeld(
     await endJob(job, lock);
     return outcome;
   } finally {
+    interrupted.end();
     for (const step of cleanUp) step();
   }
 }

@@ -14,7 +14,7 @@ export interface Part<T> {
   readonly isRead?: true;
 }
 
-/** Callbacks for when a watch starts to deliver changes, and when it is interrupted, and whether it waits for room. */
+/** Whether a watch waits for room, and callbacks for when it begins and when it is interrupted. */
 export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted" | "waitsForRoom">;
 
 export interface LiveRequest extends WatchOptions, DataRange {

@@ -270,7 +270,8 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
         const run = await start("lock --once-in 3600", script, { session });
         await run.number("worker");
         await run.signal("SIGTERM");
-        const isReported = (await run.number("exit")) === 143 && run.output.includes("exited with 0 after SIGTERM");
+        const isReported =
+          (await run.number("exit")) === 143 && run.output.includes("exited with 0, but synod got SIGTERM");
         return isReported && !(await hasRecordedSuccess(run));
       });
     });
