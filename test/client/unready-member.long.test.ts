@@ -210,7 +210,7 @@ async function runUsers(cluster: TestCluster, fault: Fault): Promise<void> {
   try {
     await untilReady(cluster, VICTIM, false).then(failed.resolve);
     await untilLeaseExpires(healthy).then(ttlPassed.resolve);
-    await expect.poll(() => Object.fromEntries(failures), { timeout: STEP_TIMEOUT_MS }).toEqual({});
+    await until("all users have succeeded", async () => (failures.size === 0 ? null : [...failures].join("\n")));
     expect((await cluster.status(VICTIM)).health.ready, "the fault has lasted").toBe(false);
   } finally {
     await Promise.all(clients.map((client) => client.close({ timeoutMs: 0 })));
@@ -242,7 +242,7 @@ describe.concurrent("clients", () => {
       await client.put("a", "1");
       links.cut([VICTIM]);
       const put = client.put("a", "2");
-      await expect.poll(() => dialsMs.length).toBeGreaterThan(12);
+      await until("the client has dialled 13 times", async () => (dialsMs.length > 12 ? null : `${dialsMs.length}`));
       links.cut([]);
       expect(await put).toEqual({ revision: 3 });
       await client.close().then(() => network.close());
