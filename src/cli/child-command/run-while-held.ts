@@ -26,7 +26,7 @@ export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confir
 /** The exit code for synod, or null if the lock was lost. */
 export type Outcome = number | null;
 
-/** What a success needs besides the command's exit code 0. */
+/** The conditions of a success, besides the command's exit code 0. */
 interface SuccessRules {
   /** The rest of the job ends by itself. synod waits for that. */
   readonly waitsForJob?: boolean;
