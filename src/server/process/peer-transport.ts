@@ -39,12 +39,15 @@ function routeOf(tls: LinkTls | null, unix: boolean, mutual = false): Route {
  *
  * A member that verifies its peers refuses to call an empty member that does not, because that one would pass the data
  * on to anybody. Every bootstrap, restore and `member add` begins with such a call. A member that has a cluster already
- * is exempt, so that verification can be turned on or off one member at a time, as in etcd.
+ * is exempt, so that verification can be turned on or off one member at a time, as in etcd. While this member
+ * `isEmpty`, nobody is exempt: anybody can send a bootstrap record to a peer that does not verify, and this member
+ * would adopt it.
  */
 export function fetchForPeers(
   { keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">,
   tls: LinkTls | null,
   names: NameLookup,
+  isEmpty: () => boolean,
 ): Fetch {
   if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
   const fetchOver = (mutual: boolean): Fetch =>
@@ -53,8 +56,8 @@ export function fetchForPeers(
   if (tls?.verifiesPeers !== true) return toAny;
   return (url, init) =>
     toVerifying(url, init).catch(async (error: unknown) => {
-      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNTRUSTED") throw error;
-      const identity = await askIdentity(toAny, new URL(url).origin, QUESTION_MS);
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNTRUSTED" || isEmpty()) throw error;
+      const identity = await askIdentity(toAny, new URL(url).origin, QUESTION_MS).catch(() => null);
       if (typeof identity?.cluster !== "string") throw error;
       return toAny(url, init);
     });

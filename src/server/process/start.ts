@@ -97,12 +97,13 @@ export async function startMember<S extends MemberService>(
   const pinned = new PinnedDirectory(new NodeFileSystem(() => limits.report("files")), options.data);
   const fileSystem = options.fileSystem ?? pinned;
   const names = new NameLookup();
+  let directory: Directory | undefined;
+  const isEmpty = (): boolean => directory !== undefined && !("fence" in directory) && directory.bootstrap === null;
   // All HTTP calls to other members must use this `fetch`, which protects them in the same way as the links.
-  const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names);
+  const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names, isEmpty);
   const disk = new DiskRelay();
   const parts = { options, machine, plugin, settings, output, log, limits, pinned, fileSystem, names, fetch, disk };
   return limits.within(async () => {
-    let directory: Directory | undefined;
     try {
       await requireOwnDirectory(pinned, options);
       await plugin?.beforeDirectoryOpens(parts);

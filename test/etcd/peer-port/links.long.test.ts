@@ -7,7 +7,7 @@ import { pipeline } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
 import { importEmptySnapshot } from "../snapshot/import-empty.ts";
 import { CA, issue, PEER, revocationList, ROOT_CA } from "./authority.ts";
-import { certified, file, type Flags, directory, freeUrl, PATIENCE, start } from "./members.ts";
+import { ask, certified, file, type Flags, directory, freeUrl, PATIENCE, start } from "./members.ts";
 
 const portOf = (url: string): number => Number(new URL(url).port);
 
@@ -156,6 +156,31 @@ it.each([
   expect(open.service.identity().cluster).toBeNull();
   await open.stop();
   await (await start(urlB, { ...flagsB, ...certified() })).ready();
+});
+
+it("an empty member adopts no bootstrap record that somebody has sent to a peer that does not verify", async () => {
+  const [urlA, urlB] = [await freeUrl(), await freeUrl()];
+  const common = { "initial-cluster": `a=${urlA},b=${urlB}` };
+  const flagsA = { ...common, "data-dir": directory(), ...certified() };
+  const open = await start(urlB, { ...common, name: "b", ...unverifying() });
+  const first = await start(urlA, flagsA);
+  const voters = [first, open].map(({ service, url }) => {
+    const { id, name } = service.identity();
+    return { id, name, address: new URL(url).host };
+  });
+  await first.stop();
+  const bootstrap = {
+    cluster: "c".repeat(32),
+    origin: { how: "bootstrapped", at: new Date(0).toISOString(), revision: 0, ancestors: [] },
+    configurationSlot: 0,
+    configuration: { voters, learners: [], removed: [] },
+  };
+  const post = { method: "POST", headers: { "content-type": "application/json" } };
+  const body = JSON.stringify({ memberId: open.service.identity().id, bootstrap });
+  expect(await ask(`${urlB}/v1/bootstrap`, post, body)).toMatch(/^200 /);
+  const a = await start(urlA, flagsA);
+  await expect.poll(() => a.service.status().waiting, PATIENCE).toContain(DOES_NOT_VERIFY);
+  expect(a.service.identity().cluster).toBeNull();
 });
 
 it("a member that has joined can stop verifying its peers, and still counts as running", async () => {

@@ -67,9 +67,9 @@ export async function start(peerUrl: string, flags: Flags, options: Partial<Node
 }
 
 /** The status and the body of the response, or the code of the error. It trusts any server. */
-export async function ask(url: string, options: RequestOptions = {}): Promise<string> {
+export async function ask(url: string, options: RequestOptions = {}, body?: string): Promise<string> {
   const { request } = url.startsWith("https:") ? https : http;
-  const sent = request(url, { agent: false, rejectUnauthorized: false, ...options }).end();
+  const sent = request(url, { agent: false, rejectUnauthorized: false, ...options }).end(body);
   try {
     const [response] = (await Promise.race([once(sent, "response"), once(sent, "upgrade")])) as [IncomingMessage];
     const isComplete = response.headers["content-length"] !== undefined;
