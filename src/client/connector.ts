@@ -211,8 +211,7 @@ export class Connector {
     if (attempt === undefined) return null;
     this.#opening.delete(connection);
     const tookMs = this.#clock.nowMs() - attempt.startMs;
-    // Optional attempts do not lengthen the connect timeout, because an open attempt keeps a finished script alive.
-    if (!attempt.isOptional) this.#limitsMs[attempt.index] = connectLimitMs(DEFAULT_HANDSHAKE_TIMEOUT_MS, tookMs);
+    this.#limitsMs[attempt.index] = connectLimitMs(DEFAULT_HANDSHAKE_TIMEOUT_MS, tookMs);
     return tookMs;
   }
 

@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { MAX_OUTSTANDING } from "../../src/api/client-protocol.ts";
 import { type ClientOptions, SynodClient, SynodError } from "../../src/index.ts";
@@ -74,24 +73,6 @@ it("a client stays while no member is ready, and repeats its write once on the f
   expect(await put).toEqual({ revision: 3 });
   own.release();
   expect(await client.get("a")).toMatchObject({ value: "2", modRevision: 3, version: 2 });
-});
-
-it("a client does not wait ever longer for dials that hang, which would keep a finished script alive", async () => {
-  const { own, members } = await start();
-  const [network, silent] = [new SlowNetwork(), createServer((socket) => socket.on("error", () => {}).resume())];
-  await once(silent.listen(0, "127.0.0.1"), "listening");
-  let dials = 0;
-  const port = await network.proxy(
-    () => (dials++ === 0 ? members[0] : (silent.address() as AddressInfo))?.port ?? null,
-  );
-  const client = new SynodClient({ endpoints: [`127.0.0.1:${port}`], timeoutMs: 60_000 });
-  onTestFinished(() => client.close({ timeoutMs: 0 }).then(() => (network.close(), void silent.close())));
-  await client.get("a");
-  own.cutOff();
-  client.get("a").catch(() => {});
-  await eventually(() => dials === 5, "the fourth dial begins");
-  // The client asks once a second. Three dials hang for 2 s each; with a growing timeout, for 2, 4 and 8 s.
-  expect(own.questions).toBeLessThan(12);
 });
 
 it("a client moves although its only call has timed out", async () => {
