@@ -38,10 +38,9 @@ function routeOf(tls: LinkTls | null, unix: boolean, mutual = false): Route {
  * The `fetch` for all HTTP calls to other members. It protects them in the same way as the links between members.
  *
  * A member that verifies its peers refuses to call an empty member that does not, because that one would pass the data
- * on to anybody. Every bootstrap, restore and `member add` begins with such a call. A member that has a cluster already
- * is exempt, so that verification can be turned on or off one member at a time, as in etcd. While this member
- * `isEmpty`, nobody is exempt: anybody can send a bootstrap record to a peer that does not verify, and this member
- * would adopt it.
+ * on to anybody. Every bootstrap, restore and `member add` begins with such a call. A peer that has a cluster already
+ * is exempt, so that verification can be turned on or off one member at a time, as in etcd. But an empty caller exempts
+ * nobody: anybody can send a bootstrap record to a peer that does not verify, and the caller would adopt it.
  */
 export function fetchForPeers(
   { keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">,
