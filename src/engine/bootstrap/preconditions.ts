@@ -92,7 +92,8 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
   const tokens = new Set(answers.flatMap(({ report: { bootstrap } }) => (bootstrap ? [bootstrap.tokenHash] : [])));
   if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
   const open = explainOpenMembers(answers.map(({ report }) => report));
-  return [...missing, ...objections, ...(open === null ? [] : [open])];
+  if (open !== null) objections.push(open);
+  return [...missing, ...objections];
 }
 
 /**
