@@ -33,6 +33,14 @@ function onAbandonedFiles(ordered: readonly SystemCall[]): SystemCall[] {
 }
 
 /**
+ * The earliest return of the syncs that began after `moment`; Infinity if there are none. It need not be that of the
+ * first sync to begin: one thread syncs the WAL directory for a deleted segment while another does so for a new one.
+ */
+function firstReturn(syncs: readonly SystemCall[], moment: number): number {
+  return Math.min(...syncs.filter(({ beganAt }) => beganAt > moment).map(({ returnedAt }) => returnedAt));
+}
+
+/**
  * When the changes below a directory became durable, by the rules of POSIX alone. A change of contents needs a sync of
  * the file. A new, moved or deleted name needs a sync of its directory. Only a sync that begins after the change
  * counts.
@@ -48,8 +56,8 @@ export class TracedDisk {
     for (const call of ordered) {
       const { target, returnedAt } = call;
       if (isSync(call) || !isWithin(target, root) || LOCK.test(target) || abandoned.has(call)) continue;
-      const next = dirtiedBy(call).map((path) => syncs.get(path)?.find(({ beganAt }) => beganAt > returnedAt));
-      this.#changes.set(call, Math.max(...next.map((sync) => sync?.returnedAt ?? Infinity)));
+      const syncedAt = dirtiedBy(call).map((path) => firstReturn(syncs.get(path) ?? [], returnedAt));
+      this.#changes.set(call, Math.max(...syncedAt));
     }
   }
 
