@@ -58,8 +58,9 @@ it("a leader hands over before its process stops", async () => {
   const leader = nodes.find(({ service }) => service.member?.leads);
   const other = nodes.find((node) => node !== leader);
   const successor = other?.service.member as Member;
+  // Stop the successor only after the check. If it has not yet seen the link close, it hands the leadership back.
+  onTestFinished(() => other?.stop());
   await leader?.stop();
-  await other?.stop();
   // One of two voters cannot win an election once the other has gone.
   expect(successor.core.ballot.memberId).toBe(successor.self);
 });
