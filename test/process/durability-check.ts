@@ -46,7 +46,7 @@ export function reliances(root: string, processes: readonly Traced[], values: Re
  * changes or goes only once the moves of its last step are durable.
  */
 function* onFiles(calls: readonly SystemCall[], disk: TracedDisk): Iterable<Reliance> {
-  const endAt = calls.at(-1)?.returnedAt ?? 0;
+  const endAt = calls.reduce((end, { returnedAt }) => Math.max(end, returnedAt), 0);
   for (const call of calls) {
     const { name, target, to, beganAt } = call;
     if (!disk.isChange(call)) continue;

@@ -61,7 +61,7 @@ it("a leader hands over before its process stops", async () => {
   // Stop the successor only after the check. If it has not yet seen the link close, it hands the leadership back.
   onTestFinished(() => other?.stop());
   await leader?.stop();
-  // One of two voters cannot win an election once the other has gone.
+  // Without a handover, one of two voters gets no pre-vote once the other has gone, so it never campaigns.
   expect(successor.core.ballot.memberId).toBe(successor.self);
 });
 
