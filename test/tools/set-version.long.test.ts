@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from "vitest";
 import { VERSION } from "../../src/server/process/version.ts";
 import { ROOT } from "../../tools/programs.ts";
+import { RELEASES } from "../../tools/release/table.ts";
 import { HAS_HELM } from "../chart/helm.ts";
 import { privateClone } from "../support/private-clone.ts";
 
@@ -42,6 +43,13 @@ it.each(["", "v1.2.3", "1.2.3+build", "1.2.3-rc.01"])("refuses the version '%s'"
 it("finishes a run that changed only package.json", async () => {
   const finished = await type("git diff");
   expect(await type(`git checkout -q -- . ':!package.json' && ${SET} ${NEXT} > /dev/null && git diff`)).toBe(finished);
+});
+
+it.each(RELEASES)("cannot make the fixtures of release $version again, although it has no tag", async ({ version }) => {
+  await type(`${SET} ${version}`);
+  for (const command of ["npm run release fixtures", `${NODE} test/fixtures/main.ts`])
+    await expect(type(command)).rejects.toThrow(`Version ${version} is released`);
+  expect(await type("git diff --name-only -- test/releases")).toBe("");
 });
 
 it("restores every byte on the way back", async () => {
