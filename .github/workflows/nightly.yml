@@ -12,7 +12,8 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with: { persist-credentials: false }
+        # The suite `releases` builds the previous release from its commit.
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/setup
       # The long tests of the controller need an API server.
       - run: kind create cluster --image "$KIND_NODE_IMAGE"

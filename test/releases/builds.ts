@@ -1,0 +1,60 @@
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { SynodClient } from "../../src/index.ts";
+import { VERSION } from "../../src/server/process/version.ts";
+import { ROOT, run } from "../../tools/programs.ts";
+import { RELEASES } from "../../tools/release/table.ts";
+import { SYNOD } from "../harness/process/separate-members.ts";
+
+/** Has a built copy of each release, named by its commit. */
+const CACHE = process.env["SYNOD_RELEASES"] ?? join(homedir(), ".cache", "synod-releases");
+
+/** One version of synod, ready to run. */
+export interface Build {
+  readonly version: string;
+  /** The command `synod`. */
+  readonly synod: readonly string[];
+  /** It has the types of this clone, so the compiler does not notice a method that an older release lacks. */
+  readonly SynodClient: typeof SynodClient;
+}
+
+export const THIS_BUILD: Build = { version: VERSION, synod: SYNOD, SynodClient };
+
+/** Builds a release, by default the newest one, unless it is in the cache. That needs Git's history and npm's registry. */
+export async function buildRelease(wanted?: string): Promise<Build> {
+  const release = RELEASES.findLast(({ version }) => wanted === undefined || version === wanted);
+  if (release === undefined) throw new Error(`tools/release/table.ts has no release ${wanted}.`);
+  const directory = join(CACHE, release.commit);
+  if (!existsSync(directory)) await buildCommit(release.commit, directory);
+  return {
+    version: release.version,
+    synod: [process.execPath, join(directory, "bin/synod.mjs")],
+    // With `import`, vitest would transform the bundle.
+    SynodClient: createRequire(import.meta.url)(join(directory, "dist/index.js")).SynodClient,
+  };
+}
+
+/** The directory appears only when it is complete, so a build may be interrupted, or run twice at once. */
+async function buildCommit(commit: string, directory: string): Promise<void> {
+  await mkdir(CACHE, { recursive: true });
+  const cwd = await mkdtemp(`${directory}-`);
+  try {
+    await run("git", ["archive", "--output", join(cwd, "sources.tar"), commit], { cwd: ROOT }).catch((cause) => {
+      throw new Error(`Git cannot read commit ${commit}. In a shallow clone, run \`git fetch --unshallow\`.`, {
+        cause,
+      });
+    });
+    await run("tar", ["-xf", "sources.tar"], { cwd });
+    // The scripts would download another Node.js.
+    await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--no-audit"], { cwd });
+    await run(process.execPath, ["build.mjs"], { cwd });
+    await rename(cwd, directory).catch((error: unknown) => {
+      if (!existsSync(directory)) throw error;
+    });
+  } finally {
+    await rm(cwd, { recursive: true, force: true });
+  }
+}
