@@ -10,8 +10,12 @@ export const STATE_VERSIONS: { readonly first: number; readonly newest: number }
 export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
 
 /**
- * The format of a data directory, and of a backup. All others are refused. Until a release is tagged, formats change in
- * place: raise both numbers whenever the same bytes would get another meaning.
+ * The formats in which this release writes a data directory and a backup. It refuses a format that it does not know.
+ * Raise both numbers whenever the same bytes would get another meaning.
+ *
+ * The data that users stored must open whole in every later release, unchanged or through tested migrations. So a
+ * higher number needs code that still reads each released format, from directory format 17 and backup format 15 of
+ * release 0.1.0 on. docs/reference/stability.md has this promise, and those on programs and defaults.
  */
 export const DIRECTORY_FORMAT = 17;
 export const BACKUP_FORMAT = 15;
