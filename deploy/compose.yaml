@@ -32,6 +32,14 @@ services:
     command: [node, --name=c, --data=/data/member, *peers]
     volumes: ["data-c:/data", *key]
     ports: ["127.0.0.1:7402:7400"]
+  # Runs `synod secure` in this directory. `docker compose up` does not start it.
+  secure:
+    build: ..
+    profiles: [setup]
+    entrypoint: [synod, secure]
+    working_dir: /deploy
+    volumes: [".:/deploy:z"]
+    network_mode: none
 
 # Compose takes a name of one letter for a drive of Windows.
 volumes:

@@ -191,7 +191,7 @@ async function restore(file: string, member: RestoreFlags): Promise<void> {
     narrator.say(
       `The archive may still grow, so restore the other members with --cluster ${timeline} --revision ${facts.revision}.`,
     );
-  const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");
+  const steps = nextSteps(member);
   if (made === null) return void process.stdout.write(steps);
   process.stdout.write(
     `Created cluster ${made.cluster} in ${member.data} from ${describe(facts)}.\n` +

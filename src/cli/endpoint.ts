@@ -1,7 +1,7 @@
 import { DEFAULT_CALL_TIMEOUT_MS, DEFAULT_DEV_DIRECTORY } from "../base/defaults.ts";
 import { SecurityFiles } from "../security/access/tls-and-access-files.ts";
-import { keyPaths, readKeyDir, warningsAboutKeys } from "../security/cluster-key/key-directory.ts";
-import { KeyRing } from "../security/cluster-key/key-ring.ts";
+import { followKeyDir, keyPaths, warningsAboutKeys } from "../security/cluster-key/key-directory.ts";
+import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./shared-options.ts";
@@ -25,7 +25,7 @@ const warned = new Set<string>();
 export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   const keyDir = flags.keyDir ?? process.env["SYNOD_KEY_DIR"];
   if (!keyDir) return null;
-  const keys = new KeyRing(await readKeyDir(keyDir));
+  const keys = await followKeyDir(keyDir);
   for (const warning of await warningsAboutKeys(keyPaths(keyDir))) {
     if (!warned.has(warning)) process.stderr.write(`warning: ${warning}\n`);
     warned.add(warning);

@@ -34,10 +34,6 @@ export function importCommand(): Command {
 
 async function importEtcd(flags: ImportFlags): Promise<void> {
   const { importSnapshot } = await import("../etcd/snapshot/import-snapshot.ts");
-  const { hasLogins } = await importSnapshot(flags, narrator);
+  await importSnapshot(flags, narrator);
   process.stdout.write(nextSteps(flags, " --etcd-listen HOST:PORT"));
-  if (hasLogins)
-    narrator.say(
-      "`synod node` also serves the keys on its own port, which ignores etcd's users. Protect it with access rules.",
-    );
 }

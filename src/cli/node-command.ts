@@ -2,6 +2,9 @@ import { Command, Option } from "commander";
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS, DEFAULT_KEEP_HISTORY_MS } from "../base/defaults.ts";
 import { LIMITS } from "../base/limits.ts";
 import { DEFAULT_PROGRESS_MS } from "../etcd/defaults.ts";
+import { listenersOf } from "../etcd/port/listeners.ts";
+import { type ListenAddress, nameOf } from "../net/listen.ts";
+import { isLoopback } from "../net/local-caller.ts";
 import { readPlace } from "../server/process/listen-and-peers.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./shared-options.ts";
@@ -17,9 +20,9 @@ import {
 } from "./value-parsers.ts";
 import type { NodeOptions } from "../etcd/process/start-node.ts";
 
-const NEEDS_KEY = `--peers needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:
-  mkdir key && openssl rand -hex 32 > key/current && chmod 600 key/current
-Copy that directory to every machine, and add --key-dir key. To run without a key, add --without-key.`;
+const NEEDS_KEY = `needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:
+  synod secure init --hosts HOST,HOST,HOST
+Copy the directory key to every machine, and add --key-dir key. To run without a key, add --without-key.`;
 
 const EXIT_CODES = `
 Exit codes:
@@ -33,7 +36,6 @@ Exit codes:
 interface NodeFlags extends NodeOptions {
   readonly heartbeatMs?: number;
   readonly electionTimeoutMs?: number;
-  readonly withoutKey?: true;
   readonly stopWithParent?: true;
 }
 
@@ -49,7 +51,7 @@ export function nodeCommand(): Command {
     )
     .option("--peers <name=host:port,…>", "all members, including this one; they form the cluster by themselves")
     .option("--existing", "with --peers: never form a new cluster, even if all members are empty")
-    .option("--without-key", "with --peers: use no key, although anybody could then take over the cluster")
+    .option("--without-key", "use no key, although anybody who reaches the member can then take over the cluster")
     .addOption(
       new Option(
         "--key-dir <dir>",
@@ -145,13 +147,16 @@ function withEtcdOptions(node: Command): Command {
 
 function checkUsage(command: Command): void {
   const flags = command.opts<NodeFlags>();
+  let addresses: readonly ListenAddress[];
   try {
-    readPlace(flags);
+    addresses = [readPlace(flags).address, ...listenersOf(flags).map(({ address }) => address)];
   } catch (error) {
     command.error(`error: ${(error as Error).message}`);
   }
-  if (flags.peers !== undefined && flags.keyDir === undefined && flags.withoutKey !== true)
-    command.error(`error: ${NEEDS_KEY}`);
+  if (flags.keyDir !== undefined || flags.withoutKey === true) return;
+  if (flags.peers !== undefined) command.error(`error: --peers ${NEEDS_KEY}`);
+  const exposed = addresses.find((address) => "host" in address && !isLoopback(address.host));
+  if (exposed !== undefined) command.error(`error: listening on ${nameOf(exposed)} ${NEEDS_KEY}`);
 }
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {

@@ -18,6 +18,7 @@ import { memberCommand } from "./member-command.ts";
 import { nodeCommand } from "./node-command.ts";
 import { registerCommand } from "./register-command.ts";
 import { recoverCommand } from "./recover-command.ts";
+import { secureCommand } from "./secure-command.ts";
 import { statusCommand } from "./status-command.ts";
 import { usageCommand } from "./usage-command.ts";
 import { viewCommand } from "./view-command.ts";
@@ -47,6 +48,7 @@ function allCommands(): CommandGroups {
     ],
     "Develop on this machine:": [devCommand(), completionCommand()],
     "Run a cluster:": [
+      secureCommand(),
       nodeCommand(),
       etcdCommand(),
       memberCommand(),

@@ -1,5 +1,6 @@
 import Long from "long";
 import type { Health } from "../api/types.ts";
+import type { Call } from "../net/grpc/call.ts";
 import type { Alarm } from "../store/alarms.ts";
 import type { MemberAttributes } from "./members/attributes.ts";
 import type { MemberRules } from "./members/checks.ts";
@@ -7,7 +8,7 @@ import { catchUp } from "./read-barrier.ts";
 import { type AuthState, NO_USERS } from "./users/call-auth.ts";
 import type { Logins } from "./users/login-options.ts";
 import type { Passwords } from "./users/passwords.ts";
-import { RootPassword } from "./users/root-password.ts";
+import { type AppliedPassword, RootPassword } from "./users/root-password.ts";
 import type { Tokens } from "./users/tokens.ts";
 import { WatchGuard } from "./users/watch-guard.ts";
 import { hasCode } from "./errors.ts";
@@ -47,6 +48,11 @@ export interface EtcdHost {
    */
   joining(): boolean;
   readonly logins: Logins;
+  readonly appliedPassword: AppliedPassword;
+  /** Whether this call is refused unless it has a user, because it comes from another machine without a certificate. */
+  isTooRemote(call: Call): boolean;
+  /** Logs and counts such a refusal. */
+  refusedRemote(call: Call): void;
   warn(message: string): void;
   /** Reports a bug. */
   onFault(error: unknown, method: string): void;

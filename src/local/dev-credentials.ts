@@ -1,8 +1,7 @@
-import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ACCESS_FILE, type AccessFile, CA_FILE, sha256, TLS_FILE } from "../security/access/access-file.ts";
-import { joinPem } from "../security/certificates/pem.ts";
+import { ACCESS_FILE, CA_FILE, TLS_FILE } from "../security/access/access-file.ts";
+import { CA_KEY_FILE, secureKeyDir, writeSecret } from "../security/key-setup.ts";
 
 const PRINCIPAL = "developer";
 
@@ -12,37 +11,26 @@ export function credentialsIn(keyDir: string): string {
 }
 
 /** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all permissions. */
-export async function secureKeyDir(keyDir: string, host: string): Promise<void> {
-  const { createCa, issueClientCertificate, issueServerCertificate } =
-    await import("../security/certificates/issue-certificates.ts");
-  const ca = await createCa("synod dev");
-  const server = await issueServerCertificate(ca, ["localhost", host]);
+export async function secureDevKeyDir(keyDir: string, host: string): Promise<void> {
+  const credentials = credentialsIn(keyDir);
+  removeFiles(keyDir);
+  const rules = [{ token: PRINCIPAL }, { commonName: PRINCIPAL }].flatMap((subject) =>
+    (["write", "backup"] as const).map((may) => ({ ...subject, may })),
+  );
+  const ca = await secureKeyDir(keyDir, [host], { name: PRINCIPAL, credentials, rules });
+  const { issueClientCertificate } = await import("../security/certificates/issue-certificates.ts");
   const client = await issueClientCertificate(ca, PRINCIPAL);
-  const token = randomBytes(32).toString("hex");
-  const access: AccessFile = {
-    clients: "Require",
-    tokens: [{ name: PRINCIPAL, sha256: sha256(token) }],
-    rules: [{ token: PRINCIPAL }, { commonName: PRINCIPAL }].flatMap((subject) => [
-      { ...subject, may: "write" },
-      { ...subject, may: "backup" },
-    ]),
-  };
-  writeFiles(credentialsIn(keyDir), { [CA_FILE]: ca.cert, token, "tls.crt": client.cert, "tls.key": client.key });
-  writeFiles(keyDir, {
-    [CA_FILE]: ca.cert,
-    [TLS_FILE]: joinPem(server),
-    [ACCESS_FILE]: JSON.stringify(access, null, 2),
-  });
+  await writeSecret(join(credentials, "tls.crt"), client.cert);
+  await writeSecret(join(credentials, "tls.key"), client.key);
+  await writeSecret(join(keyDir, CA_FILE), ca.cert);
 }
 
-/** Undoes `secureKeyDir`. If that never ran, the files belong to the user and are left alone. */
+/** Undoes `secureDevKeyDir`. If that never ran, the files belong to the user and are left alone. */
 export function openKeyDir(keyDir: string): void {
-  if (!existsSync(credentialsIn(keyDir))) return;
-  for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE]) rmSync(join(keyDir, name), { force: true });
-  rmSync(credentialsIn(keyDir), { recursive: true });
+  if (existsSync(credentialsIn(keyDir))) removeFiles(keyDir);
 }
 
-function writeFiles(directory: string, files: Readonly<Record<string, string>>): void {
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text, { mode: 0o600 });
+function removeFiles(keyDir: string): void {
+  for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE, CA_KEY_FILE]) rmSync(join(keyDir, name), { force: true });
+  rmSync(credentialsIn(keyDir), { recursive: true, force: true });
 }

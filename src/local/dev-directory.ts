@@ -1,10 +1,9 @@
-import { randomBytes } from "node:crypto";
-import { mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DEFAULT_NODES } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { MAX_MEMBERS } from "../base/limits.ts";
-import { isMemberFile, isMemberDirectory } from "../engine/storage/directory/directory-layout.ts";
+import { isMemberFile, isMemberDirectory, SECURED_FILE } from "../engine/storage/directory/directory-layout.ts";
 import { readJson, writeJson } from "./json-file.ts";
 
 /** The manager's settings, kept in dev.json between runs. */
@@ -59,12 +58,9 @@ export class DevDirectory {
     return join(this.path, KEY_DIR);
   }
 
-  /** Creates the cluster's key, unless one already exists. Only the owner of the directory can read it. */
-  ensureKey(): void {
-    const file = join(this.keyDir, "current");
-    if (statSync(file, { throwIfNoEntry: false }) !== undefined) return;
-    mkdirSync(this.keyDir, { recursive: true, mode: 0o700 });
-    writeFileSync(file, `${randomBytes(32).toString("hex")}\n`, { mode: 0o600 });
+  /** Makes a node forget that its data was secured. It remembers that again if it starts with access rules. */
+  reopen(name: string): void {
+    rmSync(join(this.dataOf(name), SECURED_FILE), { force: true });
   }
 
   dataOf(name: string): string {

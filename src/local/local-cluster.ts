@@ -1,10 +1,11 @@
 import { MAX_MEMBERS } from "../base/limits.ts";
-import { readKeyDir } from "../security/cluster-key/key-directory.ts";
-import { KeyRing } from "../security/cluster-key/key-ring.ts";
+import { followKeyDir } from "../security/cluster-key/key-directory.ts";
+import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { asSentence, SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { requireKnownFormat } from "../engine/storage/directory/identity-file.ts";
-import { credentialsIn, openKeyDir, secureKeyDir } from "./dev-credentials.ts";
+import { ensureKey } from "../security/key-setup.ts";
+import { credentialsIn, openKeyDir, secureDevKeyDir } from "./dev-credentials.ts";
 import { DevDirectory, type DevNode, type DevSettings } from "./dev-directory.ts";
 import type { LocalNode } from "./local-node.ts";
 import { killOrphans } from "./orphaned-processes.ts";
@@ -67,6 +68,10 @@ export class LocalCluster extends NodeProcesses {
     return this.#options.secure === true ? credentialsIn(this.#directory.keyDir) : undefined;
   }
 
+  get keys(): KeyRing | null {
+    return this.#keys;
+  }
+
   /** The link to the web console. Empty until the HTTP server of `synod dev` listens. */
   get consoleLink(): string {
     return this.#consoleLink;
@@ -107,10 +112,12 @@ export class LocalCluster extends NodeProcesses {
       const settings = this.#directory.settings(this.#options.nodes);
       for (const { name } of settings.nodes) await requireKnownFormat(this.#files, this.#directory.dataOf(name));
       if (this.#options.keyless !== true) {
-        this.#directory.ensureKey();
-        if (this.#options.secure === true) await secureKeyDir(this.#directory.keyDir, HOST);
-        else openKeyDir(this.#directory.keyDir);
-        this.#keys = new KeyRing(await readKeyDir(this.#directory.keyDir));
+        const { keyDir } = this.#directory;
+        await ensureKey(keyDir);
+        if (this.#options.secure === true) await secureDevKeyDir(keyDir, HOST);
+        else openKeyDir(keyDir);
+        for (const { name } of settings.nodes) this.#directory.reopen(name);
+        this.#keys = await followKeyDir(keyDir);
       }
       if (this.#options.firstPort !== undefined) this.#portClaim = await claimPorts(HOST, this.#options.firstPort);
       const nodes = await this.#withFreePorts(settings.nodes.map((node) => this.#withUsualPorts(node)));

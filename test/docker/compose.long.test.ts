@@ -10,25 +10,30 @@ const [START, KILL, LOSE, END] = BLOCKS.filter(
 
 describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () => {
   // Another name keeps the test away from the volumes of somebody who follows the guide.
-  const { type } = privateClone("cd deploy; sudo rm -rf key; docker compose down --volumes --rmi local", {
-    COMPOSE_PROJECT_NAME: "synod-test",
-  });
+  const { type } = privateClone(
+    "cd deploy; sudo rm -rf key credentials; docker compose --profile setup down --volumes --rmi local",
+    {
+      COMPOSE_PROJECT_NAME: "synod-test",
+    },
+  );
   const inDeploy = (commands = "false"): Promise<string> => type(`cd deploy\n${commands}`);
   const memberIds = (): Promise<string[]> =>
     Promise.all(
-      ["a", "b", "c"].map(async (name) => {
-        const status = "fetch('http://127.0.0.1:7400/v1/status').then((r) => r.text()).then(console.log)";
-        return JSON.parse(await inDeploy(`docker compose exec ${name} node -e "${status}"`)).id as string;
-      }),
+      ["a", "b", "c"].map(
+        async (name) => JSON.parse(await inDeploy(`docker compose exec -T ${name} synod status --json`)).id as string,
+      ),
     );
 
   it("starts three members", { timeout: INSTALL_MS }, async () => {
     expect((await type(START ?? "false")).match(/^[abc] +(leader|follower)/gm)).toHaveLength(3);
   });
 
-  it("serves clients on the three ports of the machine", async () => {
-    const get = "docker run --rm --network host synod-test-a kv get greeting --endpoint http://127.0.0.1:$port";
-    expect(await type(`for port in 7400 7401 7402; do ${get}; done`)).toMatch(/^(hello\s*){3}$/);
+  it("serves only clients with credentials on the three ports of the machine", async () => {
+    const run = 'docker run --rm --network host --user "$(id -u)" -v "$PWD/credentials:/credentials:ro" synod-test-a';
+    const get = (flags: string): Promise<string> =>
+      inDeploy(`for port in 7400 7401 7402; do ${run} kv get greeting --endpoint 127.0.0.1:$port ${flags}; done`);
+    expect(await get("--credentials /credentials")).toMatch(/^(hello\s*){3}$/);
+    expect(await get("2>&1 || true")).toMatch(/^(SYNOD_ERR_TLS_REQUIRED.*\s*){3}$/);
   });
 
   /** As in a member's pod, only the volume can be written. */

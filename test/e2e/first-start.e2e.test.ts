@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Status } from "../../src/api/types.ts";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
-import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
+import { drawKey } from "../../src/security/cluster-key/key.ts";
+import { makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
 import { IMAGE } from "../harness/kubernetes/images.ts";

@@ -1,6 +1,7 @@
 // Runs the previous release, built from its commit, together with this clone.
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, it } from "vitest";
 import type { SynodClient } from "../../src/index.ts";
 import { PARTS, readStore, readUsers, writeKeys, writeLeases, writeOnce, writeUser } from "../fixtures/contents.ts";
@@ -8,6 +9,7 @@ import { NAMES } from "../fixtures/members.ts";
 import { Gateway } from "../harness/etcd/gateway.ts";
 import { holdLock } from "../harness/hold-lock.ts";
 import { STEP_TIMEOUT_MS, until } from "../harness/process/cluster.ts";
+import { KEY } from "../security/access/secure-cluster.ts";
 import { INSTALL_MS } from "../support/private-clone.ts";
 import { type Build, buildRelease, THIS_BUILD } from "./builds.ts";
 import { MixedCluster } from "./mixed-cluster.ts";
@@ -97,6 +99,35 @@ async function whileWriting(
   await Promise.all([body(moreWrites).finally(() => done.abort()), ...writers]);
   return acknowledged;
 }
+
+it("secured data stays closed after an update, and the previous release still starts on it", async () => {
+  const { cluster, stored } = await startPrevious(true);
+  await update(cluster);
+  await cluster.members.stopAll();
+  await cluster.start(previous);
+  expect(await readStore(cluster.client(previous), stored.revision)).toEqual(stored);
+
+  await cluster.members.stopAll();
+  rmSync(join(cluster.security.keyDir, "access.json"));
+  await cluster.start(THIS_BUILD);
+  await expectAnonymousRead(cluster, { allowed: false });
+});
+
+it("members of both releases keep their links and their leader while the cluster key is replaced", async () => {
+  const { cluster, client } = await startPrevious(true);
+  const { members, security } = cluster;
+  await members.stop("a");
+  await cluster.start(THIS_BUILD, ["a"]);
+  const { ballot } = await security.admin().status();
+  await security.write("previous", KEY);
+  await security.write("current", "5c".repeat(32));
+  await security.untilAll(({ keys }) => keys.length === 2);
+  // Within this time, a offers its proof of the new key to its peers more than once.
+  await pause(3_000);
+  await client.put("after", "rotation");
+  expect(await security.admin().status()).toMatchObject({ ballot });
+  expect(members.logOf("a")).not.toContain("link down");
+});
 
 describe.each([
   { access: "without access.json", secured: false },

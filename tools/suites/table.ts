@@ -59,6 +59,7 @@ export const CI_SUITES: readonly Suite[] = [
     "process/{sync-order,handover,missing-sync,resources}",
     "etcd/command/bootstrap",
     "client/unready-member",
+    "security/access/closed-by-default",
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),

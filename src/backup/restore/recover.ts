@@ -2,7 +2,8 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { Slot } from "../../paxos/ids.ts";
-import { join, RECOVERED_DIRECTORY } from "../../engine/storage/directory/directory-layout.ts";
+import { join, RECOVERED_DIRECTORY, SECURITY_FILES } from "../../engine/storage/directory/directory-layout.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { commitSwap, finishSwap } from "../../engine/storage/directory/directory-swap.ts";
 import { requireKnownFormat } from "../../engine/storage/directory/identity-file.ts";
 import type { SeenArchive } from "../../engine/storage/directory/origin.ts";
@@ -138,8 +139,8 @@ export function comparedIn({ ends }: SeenArchive): SeenArchive {
 /**
  * Writes a complete data directory with an old member's state. Its ballots start above every round that it has seen.
  */
-export function writeSuccessor(
-  { state, bootstrap, handle, identity, round }: DirectoryContents,
+export async function writeSuccessor(
+  { path, state, bootstrap, handle, identity, round }: DirectoryContents,
   {
     peers = [],
     ...member
@@ -148,5 +149,12 @@ export function writeSuccessor(
 ): ReturnType<typeof writeSoleMember> {
   const predecessor = { ...bootstrap, slot: handle.slot };
   const from = { how: "recovered", revision: state.revision, predecessor, ...(archive && { archive }) } as const;
-  return writeSoleMember({ ...member, state, from, note: { source: identity.id, peers }, start: handle, round });
+  const note = { source: identity.id, peers };
+  const made = await writeSoleMember({ ...member, state, from, note, start: handle, round });
+  const { fileSystem, directory } = member;
+  for (const name of SECURITY_FILES) {
+    const bytes = await fileSystem.readFile(join(path, name));
+    if (bytes !== null) await replaceFile(fileSystem, join(directory, name), (file) => file.write(bytes, 0));
+  }
+  return made;
 }

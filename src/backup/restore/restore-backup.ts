@@ -2,8 +2,14 @@ import { createHash } from "node:crypto";
 import type { ReadBackup } from "../files/backup-reader.ts";
 import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { slot } from "../../paxos/ids.ts";
-import { join, RECOVERED_DIRECTORY, IDENTITY_FILE } from "../../engine/storage/directory/directory-layout.ts";
+import {
+  join,
+  RECOVERED_DIRECTORY,
+  IDENTITY_FILE,
+  SECURED_FILE,
+} from "../../engine/storage/directory/directory-layout.ts";
 import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/directory/directory-swap.ts";
+import { writeChecksummed } from "../../engine/storage/directory/checksummed-json.ts";
 import { requireEmptyDirectory, locked } from "./empty-directory.ts";
 import {
   openIdle,
@@ -44,6 +50,9 @@ export async function restoreBackup(options: RestoreOptions): Promise<NewIds | n
     // cluster may name that id.
     if ((await fileSystem.list(directory)).includes(IDENTITY_FILE)) await commitReset(fileSystem, directory);
     await finishSwap(fileSystem, directory);
+    // Mark the directory as secured before it gets the data, also on the members that will copy that data.
+    const rules = options.backup.facts?.rules;
+    if (rules !== undefined) await writeChecksummed(fileSystem, join(directory, SECURED_FILE), { rules });
     const note = noteOf(options);
     await saveNote(fileSystem, directory, note);
     return note.peers[0]?.name === name ? write(options, note) : null;

@@ -42,7 +42,7 @@ export async function restoreMember(location: string, options: RestoreOptions, n
     return null;
   }
   const backup = await readBackup(location, pointOf(point), narrator);
-  // Install the access rules before the data, so that a failure in between cannot leave a member open to everybody.
+  // Install the access rules first, because a restore cannot be repeated once the directory has the data.
   if (backup.facts.rules !== undefined) await keepRules(backup.facts.rules);
   return { ...backup, made: await writeDataDir(options, backup, narrator.progress) };
 }
@@ -52,12 +52,13 @@ export async function restoreMember(location: string, options: RestoreOptions, n
  * says what happened. Backups have no tokens, so a restore never brings back a revoked one.
  */
 export async function installRules(keyDir: string | undefined, rules: readonly unknown[]): Promise<string> {
-  if (keyDir === undefined) return "The backup has access rules. They are not restored without --key-dir.";
+  if (keyDir === undefined)
+    return `The backup has access rules, so the member admits only the cluster key until its key directory has an ${ACCESS_FILE}.`;
   const file = join(keyDir, ACCESS_FILE);
   if (existsSync(file)) return `The rules in ${file} replace those of the backup.`;
   const bytes = Buffer.from(`${JSON.stringify({ clients: "Require", rules }, null, 2)}\n`);
   await writing(file, () => replaceFile(new NodeFileSystem(), file, (handle) => handle.write(bytes, 0)));
-  return `Wrote the backup's access rules to ${file}. Add your tokens, and give every member this file.`;
+  return `Wrote the backup's access rules to ${file}. Add tokens with \`synod secure add-token\`, and give every member this file.`;
 }
 
 /** `restoreBackup` on the real disk. */

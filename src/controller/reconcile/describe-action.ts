@@ -29,11 +29,9 @@ function describe(action: Action, observed: Observed): string | null {
     case "rotateKey":
       return "Created a new key for the members. They still accept the previous key.";
     case "dropPreviousKey":
-      // Warn that the dropped key still works: members accept the keys from their last two reads of the Secret, so that
-      // those that have read a new key can talk to those that have not.
       return (
         `All members use the new key, so the previous key was removed from the Secret ${namesOf(observed.cluster.metadata.name).keySecret}. ` +
-        "Running members still accept it until they restart or the key is rotated again. If it was leaked, restart them by changing spec.restartedAt."
+        "Each member refuses it within a minute after its kubelet has mounted that change."
       );
     case "changeAddress":
       return `${podName(action.ordinal)} is now at ${action.address}`;

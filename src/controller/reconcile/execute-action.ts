@@ -25,7 +25,8 @@ import {
   SCHEDULING_RETRY_ANNOTATION,
 } from "../resource/names.ts";
 import { bootstrapOf, makeBootstrap } from "./bootstrap-config-map.ts";
-import { announcement, drawKey, makeSecret, readKeys, secretPatch, type KeyOrigin } from "./key-secret.ts";
+import { drawKey } from "../../security/cluster-key/key.ts";
+import { announcement, makeSecret, readKeys, secretPatch, type KeyOrigin } from "./key-secret.ts";
 import { observePod } from "./observe-objects.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { claimMetadataPatch } from "../manifests/claim-metadata.ts";

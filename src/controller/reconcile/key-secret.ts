@@ -1,5 +1,4 @@
 import type { V1Secret } from "@kubernetes/client-node";
-import { randomBytes } from "node:crypto";
 import { isKey } from "../../security/cluster-key/key.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -18,11 +17,6 @@ const ROTATED_AT = "synod.dev/key-rotated-at";
 export interface KeyOrigin {
   readonly madeMs: number;
   readonly rotatedAt: string | null;
-}
-
-/** Generates a key: 32 random bytes as 64 hex digits. */
-export function drawKey(): string {
-  return randomBytes(32).toString("hex");
 }
 
 /**

@@ -181,6 +181,23 @@ export class Connection {
     this.#ended(1006, `silent for ${this.#silentIntervals} intervals`);
   }
 
+  /** The fingerprint of the newest key that the peer has proved. */
+  get provenKey(): string {
+    return this.#proof?.provenKey ?? "";
+  }
+
+  /** Closes the link if the peer's key is no longer `accepted`. If that key is not the newest, asks for a newer one. */
+  checkKey(accepted: readonly string[]): void {
+    if (this.#phase !== "up" || this.provenKey === accepted[0]) return;
+    if (accepted.includes(this.provenKey)) this.#sendRenewals();
+    else this.#fail(CLOSE.unproven, "the key of this link was removed");
+  }
+
+  /** Renewals travel in pings, which a release that does not know them only echoes. */
+  #sendRenewals(): void {
+    for (const renewal of this.#proof?.renewals() ?? []) this.#ws.ping(renewal);
+  }
+
   /** The peer may be gone: closes the connection unless something is received within `probeMs`. */
   probe(): void {
     if (this.#phase !== "up" || this.#probedAtBytes === this.#socket.bytesRead) return;
@@ -219,6 +236,9 @@ export class Connection {
 
   #listen(): void {
     this.#ws.on("message", (data, isBinary) => this.#onFrame(data as Buffer, isBinary));
+    this.#ws.on("ping", (text) => {
+      if (this.#phase === "up" && this.#proof?.takeRenewal(text) === true) this.#sendRenewals();
+    });
     this.#ws.on("pong", (question) => {
       if (this.#phase !== "up" || question.length === 0) return;
       if (!this.#window.confirm(question.toString())) this.#events.alive(this, question.toString());

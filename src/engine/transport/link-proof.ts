@@ -8,6 +8,8 @@ export interface LinkKeys {
   readonly fingerprints: readonly string[];
   /** Returns a 32-byte proof for `text` that only a holder of the key can compute; null if the key is not accepted. */
   proof(fingerprint: string, text: Uint8Array): Uint8Array | null;
+  /** False for a key that was removed, even while it is still accepted. */
+  isCurrent(fingerprint: string): boolean;
 }
 
 /**
@@ -48,8 +50,13 @@ export function isProofFrame(frame: Uint8Array): boolean {
  *
  * A proof also covers the TLS channel, so a plain connection is refused. An attacker who decrypts the traffic between
  * two members has a channel with each of them, so a proof made for one channel is invalid on the other.
+ *
+ * After a rotation, both sides prove the new key on the open link (`renewals`). So the link outlives the key with which
+ * it began, and a rotation costs no election.
  */
 export class LinkProof {
+  /** The fingerprint of the newest key that the peer has proved. Empty until the handshake is done. */
+  provenKey = "";
   readonly #keys: LinkKeys;
   readonly #dialledByUs: boolean;
   readonly #channel: Uint8Array | null;
@@ -87,6 +94,28 @@ export class LinkProof {
       if (!(error instanceof DecodeError)) throw error;
       return { fault: `malformed proof: ${error.message}` };
     }
+  }
+
+  /** A proof of each key for the open link, as hex digits. */
+  renewals(): string[] {
+    return this.#keys.fingerprints.map((fingerprint) => this.#renewal(fingerprint, this.#dialledByUs));
+  }
+
+  /** Takes one of the peer's `renewals`. Returns true if it proves a newer key than before. Ignores any other text. */
+  takeRenewal(text: Buffer): boolean {
+    if (text.length !== 2 * PROOF_BYTES) return false;
+    const newest = this.#keys.fingerprints.find(
+      (own) => own === this.provenKey || timingSafeEqual(text, Buffer.from(this.#renewal(own, !this.#dialledByUs))),
+    );
+    if (newest === undefined || newest === this.provenKey) return false;
+    this.provenKey = newest;
+    return true;
+  }
+
+  /** A renewal needs no nonce, because the channel is unique to this connection. */
+  #renewal(fingerprint: string, byDialler: boolean): string {
+    const statement = this.#statement(byDialler ? "dialler" : "dialled", Buffer.from("renewal"));
+    return Buffer.from(this.#keys.proof(fingerprint, statement) as Uint8Array).toString("hex");
   }
 
   #read(frame: Uint8Array): ProofStep {
@@ -138,7 +167,9 @@ export class LinkProof {
   #check(fingerprint: string, text: Uint8Array, proof: Uint8Array): string | null {
     const expected = this.#keys.proof(fingerprint, text);
     if (expected === null) return "the peer uses a key that this member does not accept";
-    return timingSafeEqual(expected, proof) ? null : FOREIGN_PROOF;
+    if (!timingSafeEqual(expected, proof)) return FOREIGN_PROOF;
+    this.provenKey = fingerprint;
+    return null;
   }
 
   /** The text to prove: "I hold the key, in this handshake, on this side of it, over this channel". */

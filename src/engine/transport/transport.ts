@@ -204,6 +204,13 @@ export class Transport {
     for (const peer of this.#peers.values()) peer.link?.connection.flush();
   }
 
+  /** Whether every member in our list has a link, and has proved on it a key that was not removed. */
+  get peersUseCurrentKeys(): boolean {
+    return [...this.#peers.values()].every(
+      ({ info, link }) => info === null || this.#options.keys?.isCurrent(link?.connection.provenKey ?? "") === true,
+    );
+  }
+
   /** The link status of every member in our list, and of any other connected peer. */
   links(): LinkStatus[] {
     return [...this.#peers.values()].map((peer) => peer.status());
@@ -506,7 +513,11 @@ export class Transport {
   #checkLivenessLater(): void {
     this.#cancelLiveness = this.#clock.schedule(this.#limits.pingIntervalMs, () => {
       this.#checkLivenessLater();
-      for (const connection of this.#connections.keys()) connection.checkLiveness();
+      const accepted = this.#options.keys?.fingerprints;
+      for (const connection of this.#connections.keys()) {
+        connection.checkLiveness();
+        if (accepted !== undefined) connection.checkKey(accepted);
+      }
     });
   }
 }

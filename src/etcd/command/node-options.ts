@@ -18,6 +18,7 @@ export function nodeOptions(given: Given): NodeOptions {
   const name = keptName(given, givenName, data);
   return {
     asEtcd: true,
+    withoutKey: true,
     name,
     data,
     ...clusterOptions(given, name, data),

@@ -87,6 +87,10 @@ export class GatewayCall implements Call {
     return this.#output.congested;
   }
 
+  get headers(): Call["headers"] {
+    return this.#request.headers;
+  }
+
   metadata(name: string): string | undefined {
     return firstValue(this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`]);
   }

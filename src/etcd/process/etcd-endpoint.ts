@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../net/host-port.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
@@ -11,6 +12,7 @@ import { nameOf } from "../../net/listen.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { DEFAULT_PROGRESS_MS } from "../defaults.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
+import { ONLY_LOCAL } from "../../server/gate/anonymous.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { PluginHost } from "../../server/process/plugin.ts";
 import { remoteAddressOf } from "../../net/tcp-socket.ts";
@@ -29,7 +31,9 @@ export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOpti
 }
 
 export interface EtcdParts
-  extends PluginHost<StoreService>, Pick<EtcdHost, "attributes" | "memberRules" | "joining" | "logins"> {}
+  extends
+    PluginHost<StoreService>,
+    Pick<EtcdHost, "attributes" | "memberRules" | "joining" | "logins" | "appliedPassword"> {}
 
 /** Connects the etcd port to the member of this process. Only members that serve the port load this module. */
 export class EtcdEndpoint {
@@ -95,6 +99,11 @@ export class EtcdEndpoint {
     return problem === null ? [] : [problem];
   }
 
+  /** Call this when the member has replayed its WAL. */
+  started(): void {
+    this.#member.rootPassword?.started();
+  }
+
   drain(): void {
     this.#port.drain();
   }
@@ -112,7 +121,7 @@ export class EtcdEndpoint {
   }
 
   #host(): EtcdHost {
-    const { service, log } = this.#parts;
+    const { service, gate, log } = this.#parts;
     const { memory, timings } = this.#parts.settings;
     const { etcdProgressMs: progressMs = DEFAULT_PROGRESS_MS } = this.#options;
     return {
@@ -133,6 +142,9 @@ export class EtcdEndpoint {
       joining: () => this.#parts.joining(),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       logins: this.#parts.logins,
+      appliedPassword: this.#parts.appliedPassword,
+      isTooRemote: (call) => gate.isTooRemote(call) && !(call.socket as TLSSocket).authorized,
+      refusedRemote: ({ socket }) => gate.refusedConnection(remoteAddressOf(socket), ONLY_LOCAL),
       warn: (message) => log.warn(message),
       progressMs,
       minLeaseTtl: this.#options.etcdMinLeaseTtl,

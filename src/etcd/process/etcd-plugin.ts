@@ -9,6 +9,8 @@ import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { MemberOptions } from "../../server/process/node-options.ts";
 import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/plugin.ts";
+import { RequiredLogins } from "../users/required-logins.ts";
+import { type AppliedPassword, loadAppliedPassword } from "../users/root-password.ts";
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
 import { saveSocketDirectory } from "./socket-directory.ts";
@@ -32,7 +34,8 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   refuseEtcdData(options);
   refuseDirectoryAboveData(data, "--data");
   const etcdSettings = await readEtcdSettings(options);
-  const { peerTls, warnings } = etcdSettings;
+  const { peerTls, logins, warnings } = etcdSettings;
+  let appliedPassword: AppliedPassword;
   const removed = Promise.withResolvers<void>();
   return {
     removed: removed.promise,
@@ -44,7 +47,8 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
       if (forceNewCluster === undefined) return;
       await recoverOnce(forceNewCluster, { ...parts, directory: data, self: ownEntry(settings.peers ?? [], name) });
     },
-    async afterDirectoryOpens({ fileSystem, log }) {
+    async afterDirectoryOpens({ fileSystem, log }, isEmpty) {
+      appliedPassword = await loadAppliedPassword(fileSystem, data, isEmpty && logins.rootPassword !== null);
       if (unixPeers) await saveSocketDirectory(fileSystem, data);
       if (!asEtcd) return;
       // Only warn if the file cannot be written, because a member must start on a full disk too.
@@ -53,24 +57,27 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
       );
       await rememberFlag(fileSystem, data, forceNewCluster !== undefined);
     },
-    attach: (host) => new AttachedEtcd(options, etcdSettings, host, removed.resolve),
+    attach: (host) => new AttachedEtcd(options, etcdSettings, { ...host, appliedPassword }, removed.resolve),
   };
 }
+
+type Host = PluginHost<StoreService> & { readonly appliedPassword: AppliedPassword };
 
 class AttachedEtcd implements AttachedPlugin {
   readonly portOptions: Partial<ApiOptions>;
   readonly #options: Options;
   readonly #settings: EtcdSettings;
-  readonly #host: PluginHost<StoreService>;
+  readonly #host: Host;
   readonly #attributes: MemberAttributes;
   readonly #reconciler: AttributesReconciler;
   #endpoint: EtcdEndpoint | null = null;
 
-  constructor(options: Options, settings: EtcdSettings, host: PluginHost<StoreService>, onRemoved: () => void) {
+  constructor(options: Options, settings: EtcdSettings, host: Host, onRemoved: () => void) {
     const { asEtcd = false, peerUrls = [] } = options;
     this.#options = options;
     this.#settings = settings;
     this.#host = host;
+    host.gate.followLogins(new RequiredLogins(host.service, settings.logins.rootPassword !== null));
     this.portOptions = asEtcd ? peerPortOptions(settings.peerTls, host.names, host.gate) : {};
     this.#attributes = new MemberAttributes(host.service, peerUrls);
     const clientUrls = (): string[] => this.#endpoint?.urls ?? [];
@@ -114,6 +121,7 @@ class AttachedEtcd implements AttachedPlugin {
   started(): void {
     const { service, log, signal } = this.#host;
     this.#reconciler.start();
+    this.#endpoint?.started();
     if (this.#options.asEtcd !== true) return;
     const checksClients = (): boolean =>
       this.#options.etcdTrustedCaFile !== undefined || service.member?.state.users.enabled === true;

@@ -4,6 +4,7 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import type { Gate } from "../../server/gate/gate.ts";
 import type { ApiOptions } from "../../server/http/server.ts";
+import { PEER_ROUTES } from "../../server/http/routes.ts";
 import { reverseLookup } from "../peer-port/certificate-names.ts";
 import type { PeerTls } from "../peer-port/peer-tls.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
@@ -17,19 +18,9 @@ const OPEN_TO_PEERS =
 const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
 
 /**
- * The ids of the routes that a peer port serves: the probes, and what members ask each other to bootstrap or join a
- * cluster. synod's own API knows nothing of etcd's users, so all other routes are closed. That holds for verified peers
- * too, because clients often have certificates from the same CA.
+ * Closes all routes but those for peers and probes, because synod's own API knows nothing of etcd's users. That holds
+ * for verified peers too, because clients often have certificates from the same CA.
  */
-const PEER_ROUTES: ReadonlySet<string> = new Set([
-  "getLiveness",
-  "getReadiness",
-  "getStatus",
-  "getIdentity",
-  "listMembers",
-  "bootstrap",
-]);
-
 function refuseRoute(id: string): SynodError | null {
   return PEER_ROUTES.has(id) ? null : new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);
 }

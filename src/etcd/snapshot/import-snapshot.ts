@@ -17,11 +17,8 @@ export interface ImportFlags extends NewMember {
   readonly needsChecksum?: boolean;
 }
 
-/**
- * Writes the data directory last, so it has either all of the import or nothing. Resolves with whether the directory
- * now holds keys that etcd's users protect.
- */
-export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<{ hasLogins: boolean }> {
+/** Writes the data directory last, so it has either all of the import or nothing. */
+export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<void> {
   const { progress, say } = narrator;
   const { data } = flags;
   const [fileSystem, directory] = [new NodeFileSystem(), resolve(data)];
@@ -44,12 +41,11 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
   });
   const state = snapshot.keys.finish(snapshot.leases);
   const made = await writeDataDir(flags, { state }, progress);
-  if (made === null) return { hasLogins: false };
+  if (made === null) return;
   const { keys, leases } = state.counts;
   say(
     `Created cluster ${made.cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`,
   );
-  return { hasLogins: snapshot.auth.enabled };
 }
 
 /** Imports a snapshot from a path or a bucket, for an unattended restore. */

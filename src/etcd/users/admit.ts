@@ -46,6 +46,7 @@ export function restricted(method: Method): Method {
     if (context.member.host.joining())
       throw new EtcdError(Code.unavailable, "This member has not joined its cluster yet.");
     const reason = check(context, audience);
+    if (reason === "tooRemote") context.member.host.refusedRemote(context.call);
     if (reason !== null) throw new AuthError(reason);
     admitConnection(context);
     return audience === "root" ? whileRoot(context, method.serve(context)) : method.serve(context);
@@ -54,7 +55,7 @@ export function restricted(method: Method): Method {
     const { member, callAuth } = context;
     if (isLocal) return new WaitingCall(context, serveNow, member.catchUpIfPossible());
     const { enabled } = member.auth.users;
-    if (audience === "root" || (enabled && check(context, audience) !== null))
+    if (audience === "root" || ((enabled || callAuth.isTooRemote) && check(context, audience) !== null))
       return new WaitingCall(context, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
     const inDoubt = callAuth.hasInvalidToken || (enabled && method.streams);

@@ -1,10 +1,18 @@
 import { Code } from "../../net/grpc/call.ts";
+import { ONLY_LOCAL } from "../../server/gate/anonymous.ts";
 import type { Denial } from "../../store/etcd-users/denial.ts";
 import { EtcdError } from "../errors.ts";
 
-export type Reason = Denial | "invalidToken" | "wrongPassword" | "noPermission" | "noRootPassword" | "fixedRoot";
+export type Reason =
+  | Denial
+  | "invalidToken"
+  | "wrongPassword"
+  | "noPermission"
+  | "noRootPassword"
+  | "fixedRoot"
+  | "tooRemote";
 
-/** Clients recognize these errors by their exact text. `tableFull` and the last two are synod's own. */
+/** Clients recognize these errors by their exact text. `tableFull` and the last three are synod's own. */
 const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noUser: ["invalidArgument", "user name is empty"],
   stalePrincipal: ["invalidArgument", "revision of auth store is old"],
@@ -26,6 +34,7 @@ const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noPermission: ["invalidArgument", "permission not given"],
   noRootPassword: ["unavailable", "the root password is not set yet; see the member's log"],
   fixedRoot: ["failedPrecondition", "the member's settings require its root password; change it there"],
+  tooRemote: ["permissionDenied", `${ONLY_LOCAL} Or enable authentication, and log in.`],
 };
 
 /** A request was rejected by etcd's access control (users and roles). */

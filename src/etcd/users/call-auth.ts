@@ -18,6 +18,7 @@ interface Member {
   readonly auth: AuthState;
   readonly tokens: Tokens;
   readonly rootPassword: { readonly isPending: boolean } | null;
+  readonly host: { isTooRemote(call: Call): boolean };
 }
 
 /** The user behind one call. Every check uses this member's current state, which can change during a stream. */
@@ -44,9 +45,15 @@ export class CallAuth {
     return this.token !== "" && this.#fromToken() === null;
   }
 
+  /** Whether the caller is refused because it is on another machine, and nothing identifies it. */
+  get isTooRemote(): boolean {
+    return !this.#member.auth.users.enabled && this.#member.host.isTooRemote(this.#call);
+  }
+
   /** The user's permissions, or the reason why the user has none. */
   get permissions(): UserPermissions | Reason {
     if (this.#member.rootPassword?.isPending === true) return "noRootPassword";
+    if (this.isTooRemote) return "tooRemote";
     const { users } = this.#member.auth;
     const permissions = users.permissionsOf(users.enabled ? this.principal : ANONYMOUS);
     return typeof permissions === "string" && this.token !== "" ? "invalidToken" : permissions;

@@ -1,8 +1,13 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { Service, WriteOutcome } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { object, text } from "../../base/input/checks.ts";
+import { ROOT_PASSWORD_FILE } from "../../engine/storage/directory/directory-layout.ts";
+import { SavedDocument } from "../../engine/storage/directory/saved-document.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
@@ -13,12 +18,33 @@ import type { AuthState } from "./call-auth.ts";
 import { MAX_NEW_PASSWORD_BYTES, type Passwords } from "./passwords.ts";
 
 const MAX_FILE_BYTES = 1_024;
+const STALE =
+  "The cluster has another root password than this member's settings, and keeps it. Give all members the same.";
+
+/**
+ * The hash of the password that this member last applied. If it has no `hash`, the member counts its next password as
+ * applied, because it cannot tell whether that one is old.
+ */
+export type AppliedPassword = SavedDocument<{ readonly hash?: string }>;
+
+/** With `joinsEmpty`, records that the member's password must not replace that of the cluster which it joins. */
+export async function loadAppliedPassword(
+  fileSystem: FileSystem,
+  data: string,
+  joinsEmpty: boolean,
+): Promise<AppliedPassword> {
+  const applied: AppliedPassword = new SavedDocument(fileSystem, join(data, ROOT_PASSWORD_FILE));
+  await applied.load(object<{ hash?: string }>({ hash: text }), {});
+  if (joinsEmpty) await applied.save({});
+  return applied;
+}
 
 interface Member {
   readonly auth: AuthState;
   readonly passwords: Passwords;
   readonly host: {
     readonly service: Service;
+    readonly appliedPassword: AppliedPassword;
     warn(message: string): void;
     onFault(error: unknown, what: string): void;
   };
@@ -28,8 +54,8 @@ interface Member {
 /**
  * Enables authentication, and gives root the password from the member's settings.
  *
- * A member sets each password once: at its start, and when its file changes. Members get a new file at different times,
- * so they would undo each other's change if each insisted on its own.
+ * A member sets each password once, when its settings change, and remembers that across restarts. Members get a new
+ * password at different times, so they would undo each other's change if each insisted on its own.
  */
 export class RootPassword {
   /** Why the configured password is not in use. It never contains the password. */
@@ -38,9 +64,14 @@ export class RootPassword {
   readonly #member: Member;
   readonly #read: () => Promise<string>;
   readonly #asker = { job: new Job(new TaskQueue("root password")), signal: new AbortController().signal };
-  #hasMatched = false;
-  /** The last password that the cluster is known to have had. */
+  /** Whether root has the configured password, or a newer one. */
+  #isInForce = false;
+  /** The last password that this process has applied. */
   #applied: string | null = null;
+  /** The hash of root's password when this member went down. Empty if it had none, and after the first attempt. */
+  #hashAtStart = "";
+  /** The last comparison of a password with root's, because bcrypt is too slow to repeat it every second. */
+  #compared = { password: "", hash: "", matches: false };
   #attempt: Promise<void> | null = null;
 
   constructor(member: Member, read: () => Promise<string>) {
@@ -52,12 +83,22 @@ export class RootPassword {
     );
   }
 
+  /** Call this when the member has replayed its WAL, before it has heard from its peers. */
+  started(): void {
+    this.#hashAtStart = this.#rootHash;
+  }
+
+  get #rootHash(): string {
+    const { users } = this.#member.auth;
+    return users.enabled ? (users.user(ROOT)?.passwordHash ?? "") : "";
+  }
+
   /**
-   * True until the configured root password is in force. Nobody has access meanwhile, so an old root password from a
-   * restored backup never works.
+   * True until the configured root password, or a newer one, is in force. Nobody has access meanwhile, so an old root
+   * password from a restored backup never works.
    */
   get isPending(): boolean {
-    return !this.#hasMatched || !this.#member.auth.users.enabled;
+    return !this.#isInForce || !this.#member.auth.users.enabled;
   }
 
   /** Makes one attempt, or joins the one that runs. Check `isPending` afterward. */
@@ -71,26 +112,47 @@ export class RootPassword {
   }
 
   async #apply(): Promise<void> {
-    const password = await this.#read().catch(({ message }: Error) => this.#report(message));
+    const { appliedPassword } = this.#member.host;
+    const password = await this.#read().catch(({ message }: Error) => this.#reportFailure(message));
     if (password === undefined) return;
     if (password !== this.#applied || this.isPending) {
+      const last = appliedPassword.value?.hash;
+      const isApplied = last !== undefined && (await this.#member.passwords.matches(password, last, this.#asker));
       // Check the local state first, so that root can still rescue the data of a member restarted without a quorum.
-      if (this.isPending && (await this.#matches(password))) return;
+      const wasPending = this.isPending;
+      this.#isInForce ||= isApplied || (await this.#matches(password));
+      if (wasPending && !this.isPending) return;
       await this.#member.catchUp();
-      const { revision } = this.#member.auth.users;
-      if (!(await this.#matches(password))) await this.#write(password, revision);
-      if (!(await this.#matches(password))) return;
-      this.#applied = password;
+      const { revision, enabled } = this.#member.auth.users;
+      if (!enabled || !(isApplied || this.#mayBeOld || (await this.#matches(password)))) {
+        await this.#write(password, revision);
+        if (!(await this.#matches(password))) return;
+      }
+      if (await this.#matches(password)) await appliedPassword.save({ hash: this.#compared.hash });
+      else if (!isApplied)
+        await appliedPassword.save({ hash: await this.#member.passwords.hash(password, this.#asker) });
+      [this.#applied, this.#isInForce, this.#hashAtStart] = [password, true, ""];
     }
-    this.problem = null;
+    if (appliedPassword.problem !== null) await appliedPassword.save();
+    this.#report((await this.#matches(password)) ? appliedPassword.problem : STALE);
+  }
+
+  /** Whether this member was away when root's password last changed, so that its own may be an earlier one. */
+  get #mayBeOld(): boolean {
+    const { value } = this.#member.host.appliedPassword;
+    if (value !== null && value.hash === undefined) return true;
+    return this.#hashAtStart !== "" && ![this.#hashAtStart, value?.hash].includes(this.#rootHash);
   }
 
   async #matches(password: string): Promise<boolean> {
-    const { auth, passwords } = this.#member;
-    const stored = auth.users.user(ROOT)?.passwordHash ?? "";
-    const matches = auth.users.enabled && (await passwords.matches(password, stored, this.#asker));
-    this.#hasMatched ||= matches;
-    return matches;
+    const hash = this.#rootHash;
+    if (password !== this.#compared.password || hash !== this.#compared.hash)
+      this.#compared = {
+        password,
+        hash,
+        matches: hash !== "" && (await this.#member.passwords.matches(password, hash, this.#asker)),
+      };
+    return this.#compared.matches;
   }
 
   /**
@@ -105,15 +167,18 @@ export class RootPassword {
     const outcome = await new Promise<WriteOutcome>((resolve) => host.service.write(command, resolve));
     if (outcome instanceof SynodError) throw outcome;
     if (outcome.type === "denied" && outcome.reason === "tableFull")
-      this.#report("The root password cannot be set, because there are too many users and roles.");
+      this.#reportFailure("The root password cannot be set, because there are too many users and roles.");
     if (outcome.type !== "denied" && hadPassword)
       host.warn("This member has replaced root's password with the one from its settings. Give all members the same.");
     await this.#member.catchUp();
   }
 
-  #report(reason: string): undefined {
-    const problem = `${reason} ${this.isPending ? "The etcd port serves nobody." : "The last one stays in use."}`;
-    if (problem !== this.problem) this.#member.host.warn(problem);
+  #reportFailure(reason: string): undefined {
+    this.#report(`${reason} ${this.isPending ? "The etcd port serves nobody." : "The last one stays in use."}`);
+  }
+
+  #report(problem: string | null): void {
+    if (problem !== null && problem !== this.problem) this.#member.host.warn(problem);
     this.problem = problem;
   }
 }

@@ -50,7 +50,9 @@ export async function runDevSession(options: DevSessionOptions): Promise<void> {
   void stopped.then(end);
   try {
     await cluster.open();
-    setDefaultCredentials(cluster.credentials);
+    // Without a token, use the cluster key, because `etcdctl auth enable` locks anonymous clients out.
+    const { credentials, keys } = cluster;
+    setDefaultCredentials(credentials ?? (keys === null ? undefined : { keys }));
     closeManager = await serveManager(cluster);
     screen.print([`${paint("bold", "synod")} ${cluster.list().length} nodes in ${cluster.directory}`]);
     view.follow();

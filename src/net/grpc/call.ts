@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import type { Account } from "../memory-accounting/accounting.ts";
 
@@ -30,6 +31,8 @@ export interface Call {
   readonly path: string;
   /** The client's connection. With TLS, it is a `TLSSocket`. */
   readonly socket: Socket;
+  /** The HTTP headers of the request. */
+  readonly headers: IncomingHttpHeaders;
   /** The memory account of that connection. */
   readonly account: Account;
   /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */

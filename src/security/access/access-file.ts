@@ -96,6 +96,16 @@ const rule: Check<AccessRule> = (value, path) => {
 
 export const readRules = listOf(rule);
 
+/** What a data directory remembers about secured data. `rules` is absent if the member never had any. */
+export interface Secured {
+  readonly rules?: readonly AccessRule[];
+}
+
+export const readSecured = object<Secured>({ rules: readRules });
+
+/** The `access.json` that opens a cluster to everybody, for messages. */
+export const ACCEPT_ALL = '{"clients":"Accept","rules":[]}';
+
 const digest = textLike(/^[0-9a-f]{64}$/, "64 lowercase hex digits");
 
 const accessFile = object<AccessFile>(

@@ -14,11 +14,11 @@ export class LastGoodFile<T> {
   existed = false;
   readonly #name: string;
   readonly #maxBytes: number;
-  readonly #parse: (text: string) => T;
+  readonly #parse: (text: string) => T | Promise<T>;
   #text: string | null = null;
 
   /** `parse` throws an error whose message is a sentence about the file. */
-  constructor(name: string, maxBytes: number, parse: (text: string) => T) {
+  constructor(name: string, maxBytes: number, parse: (text: string) => T | Promise<T>) {
     this.#name = name;
     this.#maxBytes = maxBytes;
     this.#parse = parse;
@@ -36,7 +36,7 @@ export class LastGoodFile<T> {
       const text = await this.#read(path);
       const isNew = text !== this.#text;
       if (isNew) {
-        this.value = this.#parse(text);
+        this.value = await this.#parse(text);
         this.fingerprint = fileFingerprint(text);
         this.#text = text;
       }

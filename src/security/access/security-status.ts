@@ -1,6 +1,9 @@
 /** The security files that a member has loaded from its key directory. */
 export interface SecurityStatus {
-  /** `Open`: the member has no `access.json`, so it does not require clients to authenticate. */
+  /**
+   * `Open`: the member has no `access.json`, and its data was never secured. It serves anonymous clients on its own
+   * machine, or everywhere with `--without-key`.
+   */
   readonly clients: "Open" | "Accept" | "Require";
   /** Fingerprints of the `access.json`, `tls.pem` and `ca.crt` in use. Null if there is none. */
   readonly access: string | null;

@@ -1,7 +1,19 @@
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { atMost } from "../../base/time/clock.ts";
 import { type CertifiedKey, isIntactBundle, splitPem } from "../certificates/pem.ts";
-import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE, unknownTokenIn } from "./access-file.ts";
+import {
+  ACCEPT_ALL,
+  ACCESS_FILE,
+  type AccessFile,
+  type AccessRule,
+  CA_FILE,
+  parseAccessFile,
+  type Secured,
+  TLS_FILE,
+  unknownTokenIn,
+} from "./access-file.ts";
 import { LastGoodFile } from "./last-good-file.ts";
 import type { SecurityStatus } from "./security-status.ts";
 
@@ -13,11 +25,21 @@ export interface Validity {
 
 type Certificate = Validity & { readonly pair: CertifiedKey };
 
+/** The record in the data directory that its data is secured. `SavedDocument` implements it. */
+interface SecuredRecord {
+  readonly value: Secured | null;
+  readonly problem: string | null;
+  save(value?: Secured | null): Promise<void>;
+}
+
 /**
  * The fallback if `access.json` exists or is required, but no valid version of it has been read. It admits only the
  * cluster key.
  */
-const CLOSED: AccessFile = { clients: "Require", rules: [] };
+export const CLOSED: AccessFile = { clients: "Require", rules: [] };
+const WAS_SECURED = `This member's data is secured, but it has no usable ${ACCESS_FILE}, so only the cluster key has access. Give \`synod node\` a --key-dir with the cluster's ${ACCESS_FILE} and ${TLS_FILE}. To open the data to everybody instead, write ${ACCEPT_ALL} into that ${ACCESS_FILE}.`;
+/** How long new rules wait for their record in the data directory. A disk that hangs must not delay a revocation. */
+const RECORD_MS = 1_000;
 /** The size limit of `access.json` and `ca.crt`, which is that of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;
 /** The size limit of `tls.pem`. Peers get its certificates too, and OpenSSL refuses a chain of over 100 KiB. */
@@ -28,13 +50,17 @@ const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 export class SecurityFiles {
   readonly #directory: string | undefined;
   readonly #secure: boolean;
-  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, (text) => {
+  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, async (text) => {
     const file = parseAccessFile(text);
+    await atMost(systemClock, RECORD_MS, this.#saveRecord(file));
     return { file, warning: unknownTokenIn(file) };
   });
   readonly #tls: LastGoodFile<Certificate> = new LastGoodFile(TLS_FILE, MAX_TLS_BYTES, (text) => this.#parseTls(text));
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
+  #record: SecuredRecord | null = null;
+  /** What the data directory remembered when the member started. */
+  #remembered: Secured | null = null;
 
   private constructor(directory: string | undefined, secure: boolean) {
     this.#directory = directory;
@@ -50,9 +76,38 @@ export class SecurityFiles {
     return files;
   }
 
+  /**
+   * Keeps data that was secured closed while there is no usable `access.json`, and keeps `record` up to date from now
+   * on. Call this before the member listens.
+   */
+  async remember(record: SecuredRecord): Promise<void> {
+    this.#record = record;
+    this.#remembered = record.value;
+    if (this.#access.value !== null) await this.#saveRecord(this.#access.value.file);
+    else if (this.#secure) await record.save(record.value ?? {});
+  }
+
+  async #saveRecord({ clients, rules }: AccessFile): Promise<void> {
+    await this.#record?.save(clients === "Require" ? { rules } : null);
+  }
+
   /** Null if the member does not require clients to authenticate. */
   get access(): AccessFile | null {
-    return this.#access.value?.file ?? (this.#secure || this.#access.isUnusable ? CLOSED : null);
+    const isSecured = this.#secure || this.#remembered !== null || this.#access.isUnusable;
+    return this.#access.value?.file ?? (isSecured ? CLOSED : null);
+  }
+
+  /** The rules in force, or else the remembered ones. Undefined if the member knows none. */
+  get rules(): readonly AccessRule[] | undefined {
+    return (this.#access.value?.file ?? this.#remembered)?.rules;
+  }
+
+  /** Why only the cluster key has access. Null if others have too, or if that is meant, as in an embedded member. */
+  get whyClosed(): string | null {
+    if (this.access !== CLOSED || (this.#secure && this.#directory === undefined)) return null;
+    return this.#secure || this.#remembered === null
+      ? `${ACCESS_FILE} is ${this.#access.existed ? "unusable" : "missing"}, so only the cluster key has access.`
+      : WAS_SECURED;
   }
 
   get tls(): CertifiedKey | null {
@@ -85,25 +140,25 @@ export class SecurityFiles {
     for (const file of [this.#ca, this.#tls, this.#access]) {
       if (await file.refresh(this.#directory)) for (const listener of this.#listeners) listener();
     }
+    if (this.#record?.problem) void this.#record.save();
   }
 
   status(): Omit<SecurityStatus, "clients" | "lastPlainRequestMs"> {
-    const closed = this.access === CLOSED ? `${ACCESS_FILE} is missing, so only the cluster key has access.` : null;
-    const access = this.#access.problem ?? this.#access.value?.warning ?? closed;
-    const problems = [access, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem];
+    const access = this.#access.problem ?? this.#access.value?.warning ?? this.whyClosed;
+    const problems = [access, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem, this.#record?.problem ?? null];
     return {
       access: this.#access.fingerprint,
       tls: this.#tls.fingerprint,
       ca: this.#ca.fingerprint,
       certificateExpiresMs: this.validity?.expiresMs ?? null,
-      // Report no missing files if the member was given no key directory.
-      problems: this.#directory === undefined ? [] : problems.filter((problem) => problem !== null),
+      problems: problems.filter((problem) => problem !== null),
     };
   }
 
   #tlsProblem(): string | null {
     if (this.validity !== null) return validityProblem(this.validity);
-    return this.access === null && !this.#ca.existed ? null : `${TLS_FILE} is missing.`;
+    const isNeeded = this.#directory !== undefined && (this.access?.clients === "Require" || this.#ca.existed);
+    return isNeeded ? `${TLS_FILE} is missing.` : null;
   }
 
   /**

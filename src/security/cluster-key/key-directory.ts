@@ -2,9 +2,10 @@ import { constants, lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Key, parseKey } from "./key.ts";
+import { KeyRing } from "./key-ring.ts";
 
 /** File names: the key in use and, during a rotation, the one before it. */
-const CURRENT = "current";
+export const CURRENT = "current";
 const PREVIOUS = "previous";
 
 /**
@@ -17,6 +18,11 @@ export async function readKeyDir(directory: string): Promise<readonly Key[]> {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The key directory ${directory} has no file "${CURRENT}".`);
   const previous = await readKey(join(directory, PREVIOUS));
   return previous === null ? [current] : [current, previous];
+}
+
+/** The keys in a directory, for a command. They are read again for each connection, so the command survives a rotation. */
+export async function followKeyDir(directory: string): Promise<KeyRing> {
+  return new KeyRing(await readKeyDir(directory), () => readKeyDir(directory));
 }
 
 async function readKey(path: string): Promise<Key | null> {

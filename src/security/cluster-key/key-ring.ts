@@ -1,35 +1,58 @@
+import { systemClock } from "../../base/system/system-clock.ts";
 import { fingerprint, hmac, type Key } from "./key.ts";
 
 interface RingKey {
   readonly key: Key;
   readonly fingerprint: string;
+  /** When the key was found to be gone from the key directory. */
+  readonly removedAtMs?: number;
 }
 
-/** The most cluster keys accepted at once: `current` and `previous` from the last two reads of the key directory. */
+/** The most cluster keys accepted at once: `current`, `previous`, and the last removed ones. */
 const MAX_KEYS = 4;
+/**
+ * How long a removed key is still accepted. Even if all members have its successor, commands may need a moment to read
+ * that. Otherwise it is as long as a kubelet may take to mount a new Secret, with room to spare.
+ */
+const GRACE_MS = { least: 10_000, most: 9.5 * 60_000 };
 
 /**
- * The keys that a process accepts. For its own requests it uses the first key, which is the newest. The keys from the
- * previous read stay valid, because members read a new key at different times and must be able to talk to each other
+ * The keys that a process accepts. For its own requests it uses the first key, which is the newest. A removed key stays
+ * valid for a while, because members read a new key at different times and must be able to talk to each other
  * meanwhile.
  */
 export class KeyRing {
-  #read: readonly RingKey[];
   #keys: readonly RingKey[];
+  readonly #read: (() => Promise<readonly Key[]>) | undefined;
 
-  /** `keys` has at least one entry, the preferred one first. */
-  constructor(keys: readonly Key[]) {
-    this.#read = keys.map(ringKey);
-    this.#keys = distinct(this.#read);
+  /** `keys` has at least one entry, the preferred one first. `read` is for `reread`. */
+  constructor(keys: readonly Key[], read?: () => Promise<readonly Key[]>) {
+    this.#keys = distinct(keys.map(ringKey));
+    this.#read = read;
   }
 
-  /** Replaces the keys with newly read ones. Returns false if nothing changed. */
-  update(keys: readonly Key[]): boolean {
-    const read = keys.map(ringKey);
-    if (sameKeys(read, this.#read)) return false;
-    this.#keys = distinct([...read, ...this.#read]);
-    this.#read = read;
-    return true;
+  /** Replaces the keys with newly read ones. */
+  update(keys: readonly Key[], nowMs = systemClock.nowMs()): void {
+    this.#keys = distinct([...keys.map(ringKey), ...this.#keys.map((key) => ({ removedAtMs: nowMs, ...key }))]);
+  }
+
+  /** Drops the removed keys whose time is over. `areNeeded` says that a member may not have their successor yet. */
+  expire(areNeeded: boolean, nowMs = systemClock.nowMs()): void {
+    const graceMs = areNeeded ? GRACE_MS.most : GRACE_MS.least;
+    this.#keys = this.#keys.filter(({ removedAtMs = nowMs }) => nowMs - removedAtMs < graceMs);
+  }
+
+  /** Picks up a rotation before a command opens a connection. Keys that cannot be read stay as they are. */
+  async reread(): Promise<void> {
+    const keys = await this.#read?.().catch(() => undefined);
+    if (keys === undefined) return;
+    this.update(keys);
+    this.expire(true);
+  }
+
+  /** Whether this key is accepted, and has not been removed. */
+  isCurrent(name: string): boolean {
+    return this.#keys.some((key) => key.fingerprint === name && key.removedAtMs === undefined);
   }
 
   /** Fingerprints of the accepted keys, the one in use first. */
@@ -52,8 +75,4 @@ function distinct(keys: readonly RingKey[]): readonly RingKey[] {
   return keys
     .filter((one, index) => keys.findIndex((other) => other.fingerprint === one.fingerprint) === index)
     .slice(0, MAX_KEYS);
-}
-
-function sameKeys(one: readonly RingKey[], other: readonly RingKey[]): boolean {
-  return one.length === other.length && one.every((key, index) => key.fingerprint === other[index]?.fingerprint);
 }

@@ -1,4 +1,4 @@
-import { createHash, createHmac } from "node:crypto";
+import { createHash, createHmac, randomBytes } from "node:crypto";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** A secret shared by the members of a cluster and its administrators: 32 random bytes. */
@@ -6,6 +6,11 @@ export type Key = Uint8Array;
 
 const TEXT_PATTERN = /^[0-9a-f]{64}$/i;
 const FINGERPRINT_DIGITS = 16;
+
+/** Generates a key or a token: 32 random bytes as 64 hex digits. */
+export function drawKey(): string {
+  return randomBytes(32).toString("hex");
+}
 
 /** Whether `parseKey` accepts this text. */
 export function isKey(text: string): boolean {

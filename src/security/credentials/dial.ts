@@ -32,6 +32,7 @@ export async function dial(
     if (typeof credentials === "string" || !("keys" in credentials || "key" in credentials))
       return await dialWithToken(url, credentials, handshake);
     const keys = "keys" in credentials ? credentials.keys : new KeyRing(parseKeys(credentials.key, "credentials.key"));
+    await keys.reread();
     return { socket: await dialWithKeys(url, keys, signal, handshake), headers: {} };
   } catch (error) {
     throw dialError(url, error as Error, signal);

@@ -43,8 +43,11 @@ export function needsNoShare({ principalName }: AdmittedClient): boolean {
 export interface AccessControl {
   /** The certificate for clients, or null. The object is replaced whenever the certificate changes. */
   readonly certificate: CertifiedKey | null;
-  /** Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. */
-  admit(request: IncomingMessage): AdmittedClient | Promise<AdmittedClient>;
+  /**
+   * Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. `isPeerRoute` says
+   * that members call this route on each other, and that it has nothing to do with keys.
+   */
+  admit(request: IncomingMessage, isPeerRoute?: boolean): AdmittedClient | Promise<AdmittedClient>;
   /**
    * Verifies the client's proof of the cluster key and returns the member's own proof. Throws a `SynodError` if the
    * client's proof is invalid.

@@ -4,6 +4,7 @@ import type { Service } from "../../api/service.ts";
 import type { OwnPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
+import { type EtcdLogins, loginRequired } from "./anonymous.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "./authorize.ts";
@@ -18,6 +19,8 @@ export interface ClientHost {
   readonly service: Service;
   readonly audit: AuditLog;
   policy: Policy;
+  /** Null if the member knows no users of etcd. */
+  logins: EtcdLogins | null;
   /** The clients that have a WebSocket, a watch or a stream open. */
   readonly connected: Set<AuthorizedClient>;
   readonly watches: WatchTable;
@@ -62,7 +65,12 @@ export class AuthorizedClient implements AdmittedClient, Authority {
       this.#policy = this.#host.policy;
       this.#permissions = this.#policy.permissionsOf(this.principal);
     }
-    return this.#permissions;
+    return this.logins?.areRequired === true ? Permissions.NONE : this.#permissions;
+  }
+
+  get logins(): EtcdLogins | null {
+    const { policy, logins } = this.#host;
+    return policy.clients === "Open" && "bypassesLogins" in this.principal ? logins : null;
   }
 
   require(need: Need, action: string): void {
@@ -113,7 +121,9 @@ export class AuthorizedClient implements AdmittedClient, Authority {
   deny({ action, key }: Denial): SynodError {
     const shown = key === undefined ? null : Buffer.from(key.subarray(0, MAX_LOGGED_KEY_BYTES)).toString();
     const entry = this.#entry(shown === null ? action : `${action} ${JSON.stringify(shown)}`);
-    this.#host.audit.refused("forbidden", entry);
+    const needsLogin = this.logins?.areRequired === true;
+    this.#host.audit.refused(needsLogin ? "unauthenticated" : "forbidden", entry);
+    if (needsLogin) return loginRequired();
     return new SynodError(
       "SYNOD_ERR_FORBIDDEN",
       `${entry.who} may not ${entry.what}. Nothing was changed. Check the cluster's access rules.`,
@@ -139,7 +149,7 @@ export class AuthorizedClient implements AdmittedClient, Authority {
     const isExpired = "expiresMs" in principal && principal.expiresMs <= nowMs;
     this.#policy = this.#host.policy;
     this.#permissions = isExpired ? Permissions.NONE : this.#policy.permissionsOf(principal);
-    const isIntact = !this.#permissions.isEmpty && this.#permissions.keeps(this.#reviewed);
+    const isIntact = !this.permissions.isEmpty && this.#permissions.keeps(this.#reviewed);
     this.#reviewed = this.#permissions;
     if (isIntact) return;
     this.#host.connected.delete(this);

@@ -29,6 +29,7 @@ import { encodeOwner } from "../../store/owners/owner.ts";
 import { withoutEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
+import type { EtcdLogins } from "./anonymous.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Permissions } from "./permissions.ts";
@@ -39,6 +40,8 @@ import type { Archiving } from "../../api/archiving.ts";
 export interface Authority extends Omit<AdmittedClient, "service" | "principalName"> {
   /** The permissions at this moment. */
   readonly permissions: Permissions;
+  /** Set if the client loses all permissions as soon as the member learns that etcd's authentication is enabled. */
+  readonly logins?: EtcdLogins | null;
   /**
    * How often the client has lost a permission. A watch that began at a lower count delivers no more changes, because
    * closing all watches can take a while.
@@ -74,6 +77,12 @@ export class AuthorizedService implements Service {
   }
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const caughtUp = this.#client.logins?.catchUp();
+    if (caughtUp) void caughtUp.then(() => this.#write(command, done), done);
+    else this.#write(command, done);
+  }
+
+  #write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
     const { permissions, counters } = this.#client;
     counters.writes += 1;
     counters.writtenBytes += command.length;
@@ -110,16 +119,22 @@ export class AuthorizedService implements Service {
     counters.reads += 1;
     const denial = permissions.write.isAll ? null : authorizeQuery(permissions, query);
     if (denial !== null) return done(this.#client.deny(denial));
-    if (query.type !== "lease" || permissions.read.isAll) return this.#service.read(query, consistency, done, job);
     this.#service.read(
       query,
       consistency,
       (outcome) => {
-        const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, permissions.read);
+        // The read may have waited for the very entry that enabled etcd's authentication.
+        if (this.#needsLogin) return done(this.#client.deny({ action: "read" }));
+        const isChecked = query.type === "lease" && !permissions.read.isAll && !(outcome instanceof SynodError);
+        const isForeign = isChecked && hasForeignKeys(outcome, permissions.read);
         done(isForeign ? this.#client.deny(FOREIGN_KEYS) : outcome);
       },
       job,
     );
+  }
+
+  get #needsLogin(): boolean {
+    return this.#client.logins?.areRequired === true;
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
@@ -132,7 +147,7 @@ export class AuthorizedService implements Service {
       throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
     }
     const watch = this.#service.watch(request, {
-      take: (batch) => this.#client.revocations === revocations && reader.take(batch),
+      take: (batch) => this.#client.revocations === revocations && !this.#needsLogin && reader.take(batch),
       ended: (error) => {
         forget();
         reader.ended(error);
@@ -168,7 +183,10 @@ export class AuthorizedService implements Service {
   async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
     if (only === "keyspace") return this.#export(consistency);
     this.#client.require("backup", "take a backup");
-    return this.#service.backup(only, consistency);
+    const backup = await this.#service.backup(only, consistency);
+    if (!this.#needsLogin) return backup;
+    backup.release();
+    throw this.#client.deny({ action: "take a backup" });
   }
 
   archiving(): Archiving {

@@ -9,6 +9,8 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { AuthorizedClient, type ClientHost } from "./authorized-client.ts";
+import { type EtcdLogins, ONLY_LOCAL } from "./anonymous.ts";
+import { isLocalCaller } from "../../net/local-caller.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { LoadTable } from "./load-table.ts";
 import { WatchTable } from "./watch-table.ts";
@@ -23,11 +25,14 @@ export interface GateOptions extends AuditOutput {
   /** Null if the cluster has no key. */
   readonly keys: KeyRing | null;
   readonly files: SecurityFiles;
+  /** Without `access.json`, serve anonymous clients on other machines too. */
+  readonly servesRemote?: boolean | undefined;
   /** The wall clock, in milliseconds since 1970. */
   readonly nowMs: () => number;
 }
 
 const ANONYMOUS: Principal = { kind: "anonymous" };
+const ANONYMOUS_ON_OWN_PORT: Principal = { kind: "anonymous", bypassesLogins: true };
 const MAX_SHARED = 4096;
 
 /**
@@ -38,19 +43,22 @@ export class Gate implements AccessControl {
   readonly files: SecurityFiles;
   readonly #keys: KeyRing | null;
   readonly #nowMs: () => number;
+  readonly #servesRemote: boolean;
   readonly #host: ClientHost;
   /** Maps each connection whose client proved that it holds a cluster key to that key's fingerprint. */
   readonly #proven = new WeakMap<Socket, string>();
   readonly #shared = new Map<string, AdmittedClient>();
 
-  constructor({ service, keys, files, nowMs, ...output }: GateOptions) {
+  constructor({ service, keys, files, nowMs, servesRemote = false, ...output }: GateOptions) {
     this.files = files;
     this.#keys = keys;
     this.#nowMs = nowMs;
+    this.#servesRemote = servesRemote;
     this.#host = {
       service,
       audit: new AuditLog(output),
       policy: this.#loadPolicy(),
+      logins: null,
       connected: new Set(),
       watches: new WatchTable(),
       load: new LoadTable(),
@@ -61,6 +69,10 @@ export class Gate implements AccessControl {
       this.#shared.clear();
       this.#review();
     });
+  }
+
+  followLogins(logins: EtcdLogins): void {
+    this.#host.logins = logins;
   }
 
   get clients(): SecurityStatus["clients"] {
@@ -81,21 +93,30 @@ export class Gate implements AccessControl {
   tick(): void {
     this.#host.audit.tick();
     this.#review();
-    for (const { principal } of this.#host.connected) if (principal === ANONYMOUS) this.#countPlain();
+    for (const { principal } of this.#host.connected) if (principal.kind === "anonymous") this.#countPlain();
   }
 
-  admit(request: IncomingMessage): AdmittedClient | Promise<AdmittedClient> {
+  admit(request: IncomingMessage, isPeerRoute = false): AdmittedClient | Promise<AdmittedClient> {
     const { socket } = request;
     const { authorization } = request.headers;
     const address = remoteAddressOf(socket);
     const fingerprint = this.#proven.get(socket);
     if (fingerprint !== undefined) return this.#clientOf({ kind: "clusterKey", fingerprint }, address);
     const encrypted = socket instanceof TLSSocket;
-    if (!encrypted || authorization === undefined || this.clients === "Open")
-      return this.#clientOf(this.#anonymous(encrypted, address), address);
+    if (!encrypted || authorization === undefined || this.clients === "Open" || this.files.whyClosed !== null) {
+      this.#admitAnonymous(encrypted, address);
+      if (this.isTooRemote(request)) this.#refuse(new SynodError("SYNOD_ERR_UNAUTHENTICATED", ONLY_LOCAL), address);
+      // Members without a key are anonymous to each other, so etcd's authentication must not close their routes.
+      return this.#clientOf(isPeerRoute && this.#keys === null ? ANONYMOUS : ANONYMOUS_ON_OWN_PORT, address);
+    }
     const principal = this.#authenticate(request, address);
     if (principal instanceof Promise) return principal.then((verified) => this.#clientOf(verified, address));
     return this.#clientOf(principal, address);
+  }
+
+  /** Whether an anonymous request is refused only because it comes from another machine. */
+  isTooRemote(request: Pick<IncomingMessage, "socket" | "headers">): boolean {
+    return this.clients === "Open" && !this.#servesRemote && !isLocalCaller(request);
   }
 
   /** The client with a client certificate for this name. The API must have verified the certificate. */
@@ -108,9 +129,11 @@ export class Gate implements AccessControl {
     return this.#sharedClient({ kind: "etcdUser" });
   }
 
+  /** A client without a certificate on the etcd port. That port checks etcd's users, and `isTooRemote`, itself. */
   forAnonymous(socket: Socket): AdmittedClient {
     const address = remoteAddressOf(socket);
-    return this.#sharedClient(this.#anonymous(socket instanceof TLSSocket, address), address);
+    this.#admitAnonymous(socket instanceof TLSSocket, address);
+    return this.#sharedClient(ANONYMOUS, address);
   }
 
   /** The `AdmittedClient` for a principal or address. It is cached, because etcd's API needs it for every request. */
@@ -124,11 +147,10 @@ export class Gate implements AccessControl {
     return client;
   }
 
-  #anonymous(encrypted: boolean, address: string | undefined): Principal {
-    if (this.clients === "Require")
-      this.#refuse(new SynodError(encrypted ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_TLS_REQUIRED"), address);
-    this.#countPlain();
-    return ANONYMOUS;
+  #admitAnonymous(encrypted: boolean, address: string | undefined): void {
+    if (this.clients !== "Require") return this.#countPlain();
+    const code = encrypted ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_TLS_REQUIRED";
+    this.#refuse(new SynodError(code, this.files.whyClosed ?? undefined), address);
   }
 
   proveKey(socket: Socket, proof: string): string {
@@ -182,8 +204,9 @@ export class Gate implements AccessControl {
     throw error;
   }
 
+  /** Counts a client that has yet to switch to TLS and a token. Without a certificate, no client is expected to. */
   #countPlain(): void {
-    if (this.clients === "Accept") this.#host.audit.servedPlain(this.#nowMs());
+    if (this.clients === "Accept" && this.certificate !== null) this.#host.audit.servedPlain(this.#nowMs());
   }
 
   #loadPolicy(): Policy {

@@ -2,6 +2,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { AccessFile } from "../../security/access/access-file.ts";
 import { Authenticator } from "../../security/access/authenticator.ts";
 import { appliesTo, nameOf, type Principal } from "../../security/access/principal.ts";
+import { CLOSED } from "../../security/access/tls-and-access-files.ts";
 import { Permissions } from "./permissions.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
 
@@ -35,7 +36,7 @@ export class Policy {
       if (this.clients === "Require") return Permissions.NONE;
       return this.#keys === null ? Permissions.EVERYTHING : Permissions.ALL_KEYS;
     }
-    if (principal.kind === "etcdUser") return Permissions.ALL_KEYS;
+    if (principal.kind === "etcdUser") return this.file === CLOSED ? Permissions.NONE : Permissions.ALL_KEYS;
     return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Permissions.NONE;
   }
 

@@ -78,6 +78,16 @@ export function route<Params, Query, Headers, Body>(typed: Route<Params, Query, 
   return typed as unknown as Route;
 }
 
+/** The ids of the routes that members call on each other to bootstrap or join a cluster, and those of the probes. */
+export const PEER_ROUTES: ReadonlySet<string> = new Set([
+  "getLiveness",
+  "getReadiness",
+  "getStatus",
+  "getIdentity",
+  "listMembers",
+  "bootstrap",
+]);
+
 export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void {
   for (const route of routes) {
     const { id, method, path, access, head = false, probe = false, bodyLimit, handler } = route;

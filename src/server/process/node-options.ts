@@ -31,6 +31,8 @@ export interface MemberOptions {
   readonly keyDir?: string;
   /** The cluster's keys for a member without a key directory, the newest first. */
   readonly keys?: readonly Key[];
+  /** Serve anonymous clients on other machines too, as long as there is no `access.json`. */
+  readonly withoutKey?: boolean;
   /** While the key directory has no valid `access.json`, admit only clients with the cluster key. */
   readonly secure?: boolean;
   /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */

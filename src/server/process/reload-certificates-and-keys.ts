@@ -7,13 +7,22 @@ import { readKeyDir } from "../../security/cluster-key/key-directory.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { Gate } from "../gate/gate.ts";
 
-/** Picks up new keys from the key directory. */
-export function followKeys(keys: KeyRing | null, keyDir: string | undefined, log: Logger): Cancel {
+/** Picks up new keys from the key directory, and drops removed ones. */
+export function followKeys(
+  keys: KeyRing | null,
+  keyDir: string | undefined,
+  log: Logger,
+  peersUseCurrentKeys: () => boolean,
+): Cancel {
   if (keys === null || keyDir === undefined) return () => {};
   log.info({ keys: keys.fingerprints }, "cluster keys loaded");
+  let logged = keys.fingerprints.join();
   return reloadFiles(
     async () => {
-      if (keys.update(await readKeyDir(keyDir))) log.info({ keys: keys.fingerprints }, "cluster keys changed");
+      keys.expire(!peersUseCurrentKeys());
+      keys.update(await readKeyDir(keyDir));
+      if (keys.fingerprints.join() !== logged) log.info({ keys: keys.fingerprints }, "cluster keys changed");
+      logged = keys.fingerprints.join();
     },
     (error) => log.warn({ err: error }, "cannot read the key directory; the keys already loaded stay valid"),
   );

@@ -32,6 +32,7 @@ import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
 import type { MemberStart } from "../../engine/bootstrap/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
+import { loadSecured, rulesForBackup } from "./access-rules.ts";
 import { followAccess, followKeys } from "./reload-certificates-and-keys.ts";
 import { monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
@@ -108,8 +109,9 @@ export async function startMember<S extends MemberService>(
       await requireOwnDirectory(pinned, options);
       await plugin?.beforeDirectoryOpens(parts);
       directory = await openDirectory(options, machine, fileSystem, disk, log);
-      await plugin?.afterDirectoryOpens(parts);
+      await settings.security.remember(await loadSecured(fileSystem, options.data));
       const note = "fence" in directory ? null : await loadNote(fileSystem, options.data, directory);
+      await plugin?.afterDirectoryOpens(parts, isEmpty() && note === null);
       const mismatchWindow = new MismatchWindow(fileSystem, options.data);
       if (!("fence" in directory)) await mismatchWindow.load();
       return await new MemberProcess({ ...parts, directory, note, mismatchWindow }, createService).start();
@@ -173,6 +175,7 @@ class MemberProcess<S extends MemberService> {
       service: this.#service,
       keys: parts.settings.keys,
       files: parts.settings.security,
+      servesRemote: parts.options.withoutKey,
       nowMs: Date.now,
       log: this.#log,
       metrics: this.#service.memberMetrics.access,
@@ -226,7 +229,7 @@ class MemberProcess<S extends MemberService> {
     const { settings, pinned, mismatchWindow, options, limits, log } = this.#parts;
     limits.start();
     this.#monitors.push(
-      followKeys(settings.keys, options.keyDir, log),
+      followKeys(settings.keys, options.keyDir, log, () => this.#transport?.peersUseCurrentKeys ?? true),
       followAccess(this.#access, log, this.#service),
       systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
       monitorDirectory(pinned),
@@ -295,7 +298,7 @@ class MemberProcess<S extends MemberService> {
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
       security: () => this.#access.status(this.#plugin?.problems),
-      accessRules: () => this.#access.files.access?.rules,
+      accessRules: () => rulesForBackup(settings.security, () => this.#service.status().peers, fetch),
       cpu: this.#cpu,
       accounting: this.#accounting,
       fetch,

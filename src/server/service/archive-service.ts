@@ -42,10 +42,10 @@ export class ArchiveService implements Archiving {
 
   async readLog(after: Position | null): Promise<LogPage> {
     const askedMs = this.#clock.wallMs();
+    const rules = digestOfRules(await this.#parts.accessRules());
     await this.#ask((done) => this.#member.read(done));
     const read = await this.#tail.read(after);
     if (this.#member.status.refusal !== null) throw this.#member.status.refusal;
-    const rules = digestOfRules(this.#parts.accessRules());
     const watermarks = this.#table.watermarks.map(({ name, timelineNumber, slot }) => ({ name, timelineNumber, slot }));
     return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#table.usersSlot, watermarks, rules };
   }

@@ -85,11 +85,11 @@ export class StoreService extends MemberService<StoreMember> {
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }
 
-  override async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
+  override async backup(only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
     const member = this.runningMember();
     if (consistency !== "local") await this.ask((done) => member.read(done));
     const { name } = this.parts.storage.identity;
-    const rules = this.parts.accessRules();
+    const rules = only === "keyspace" ? undefined : await this.parts.accessRules();
     const { cluster, origin } = this.record();
     return takeBackup(member, { cluster, origin, member: name, release: this.parts.version, rules });
   }

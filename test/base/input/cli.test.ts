@@ -194,7 +194,7 @@ it.each([
 ])("SYNOD_SECURE=%s means %s", async (value, secure) => {
   vi.stubEnv("SYNOD_SECURE", value);
   forgetEmptyVariables();
-  const outcome = await parse(["node", "--name", "a", "--data", "d", "--listen", "h:1"]);
+  const outcome = await parse(["node", "--name", "a", "--data", "d", "--listen", "localhost:1"]);
   expect(outcome).toEqual(secure === null ? expect.stringMatching(ONE_SENTENCE) : expect.objectContaining({ secure }));
 });
 

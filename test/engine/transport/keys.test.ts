@@ -64,6 +64,35 @@ describe("members that hold a key", () => {
     expect([...a.log, ...b.log]).toEqual([]);
   });
 
+  it("keep a link on which the peer proves the new key, and close one that has only the removed key", async () => {
+    const limits = { pingIntervalMs: 20, silentIntervals: 10_000 };
+    const [ours, updated] = [ring(1), ring(1)];
+    const a = await member({ number: 1, keys: ours, limits });
+    const b = await member({ number: 2, keys: updated, limits });
+    const thief = await member({ number: 3, keys: ring(1), limits });
+    for (const other of [b, thief]) other.knows(a);
+    await Promise.all([linked(a, b), linked(a, thief)]);
+    a.knows(b);
+    ours.update([key(2)], 0);
+    expect(a.transport.peersUseCurrentKeys).toBe(false);
+    updated.update([key(2)], 0);
+    await expect.poll(() => [a, b].map(({ transport }) => transport.peersUseCurrentKeys)).toEqual([true, true]);
+
+    for (const keys of [ours, updated]) keys.expire(false, 3_600_000);
+    await thief.until(() => thief.refusals.length > 0);
+    expect([a.up(b), a.up(thief)]).toEqual([true, false]);
+    expect(b.log.filter((line) => line.startsWith("down"))).toEqual([]);
+  });
+
+  it("take no renewal that is their own, or is for another connection", () => {
+    const [channel, other] = [new Uint8Array(32), new Uint8Array(32).fill(1)];
+    const proof = new LinkProof(ring(2), true, channel);
+    const takes = (from: LinkProof): boolean => proof.takeRenewal(Buffer.from(from.renewals()[0] ?? ""));
+    const wrong = [proof, new LinkProof(ring(2), false, other), new LinkProof(ring(1), false, channel)];
+    expect(wrong.map(takes)).toEqual([false, false, false]);
+    expect(takes(new LinkProof(ring(2), false, channel))).toBe(true);
+  });
+
   it("rotate their key under load without losing a link", async () => {
     const rings = [ring(1), ring(1), ring(1)];
     const all: Member[] = [];

@@ -11,7 +11,7 @@ const NAMES = ["a", "b", "c", "d"] as const;
 type Name = (typeof NAMES)[number];
 
 const ACCEPT = { ...FILES, "access.json": JSON.stringify({ ...ACCESS, clients: "Accept" }) };
-const refusalOf = (name: Name): RegExp => new RegExp(`${name} would serve all data.*access.json and tls.pem.*--secure`);
+const refusalOf = (name: Name): RegExp => new RegExp(`${name} would serve all data.*access.json and tls.pem`);
 
 /** Four machines, each with a key directory of its own. The first three are listed in `--peers`. */
 async function machines() {

@@ -1,5 +1,5 @@
 import { createHash, createHmac } from "node:crypto";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { proveKeys, provenKey } from "../../../src/security/cluster-key/call-proof.ts";
 import { fingerprint, parseKey } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
@@ -38,20 +38,49 @@ describe("a ring of keys", () => {
     expect(new KeyRing([key(2), key(1)]).fingerprints).toEqual(names(2, 1));
   });
 
-  it("still accepts the keys of the previous read, so that a lost key can be replaced without an outage", () => {
-    const ring = new KeyRing([key(1)]);
-    expect(ring.update([key(2)])).toBe(true);
-    expect(ring.fingerprints).toEqual(names(2, 1));
-    expect([accepts(ring, 1), accepts(ring, 2)]).toEqual([true, true]);
-    ring.update([key(3)]);
-    expect(ring.fingerprints).toEqual(names(3, 2));
-    expect(accepts(ring, 1)).toBe(false);
-  });
-
-  it("keeps the older keys if nothing changed", () => {
+  it("still accepts removed keys, so that a lost key can be replaced without an outage", () => {
     const ring = new KeyRing([key(1)]);
     ring.update([key(2)]);
-    expect(ring.update([key(2)])).toBe(false);
+    expect([accepts(ring, 1), accepts(ring, 2)]).toEqual([true, true]);
+    ring.update([key(3)]);
+    expect(ring.fingerprints).toEqual(names(3, 2, 1));
+    expect(names(3, 2, 1).map((name) => ring.isCurrent(name))).toEqual([true, false, false]);
+  });
+
+  it.each([
+    ["a minute, if all members have its successor", false, 5_000, 55_000],
+    ["ten minutes, if a member may still need it", true, 8 * 60_000, 9 * 60_000 + 55_000],
+  ])("drops a removed key within %s", (_, isNeeded, keptMs, goneMs) => {
+    const ring = new KeyRing([key(2), key(1)]);
+    const acceptsAt = (nowMs: number): boolean[] => {
+      ring.update([key(2)], nowMs);
+      ring.expire(isNeeded, nowMs);
+      return [accepts(ring, 1), accepts(ring, 2)];
+    };
+    expect([0, keptMs, goneMs].map(acceptsAt)).toEqual([
+      [true, true],
+      [true, true],
+      [false, true],
+    ]);
+  });
+
+  it("keeps a key that is put back", () => {
+    const ring = new KeyRing([key(1)]);
+    ring.update([key(2)], 0);
+    ring.update([key(1)], 1);
+    ring.expire(false, 3_600_000);
+    expect(ring.fingerprints).toEqual(names(1));
+  });
+
+  it("of a command keeps its keys while they cannot be read", async () => {
+    const read = vi
+      .fn()
+      .mockRejectedValueOnce(new Error("half written"))
+      .mockResolvedValue([key(2)]);
+    const ring = new KeyRing([key(1)], read);
+    await ring.reread();
+    expect(ring.fingerprints).toEqual(names(1));
+    await ring.reread();
     expect(ring.fingerprints).toEqual(names(2, 1));
   });
 

@@ -31,6 +31,7 @@ import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
 
 /** The contents of a data directory, with every entry of its WAL applied. */
 export interface DirectoryContents<S extends ReplicatedState = ReplicatedState> {
+  readonly path: string;
   readonly identity: Identity;
   readonly bootstrap: BootstrapRecord;
   readonly state: S;
@@ -84,6 +85,7 @@ export async function readDirectory<S extends ReplicatedState>(
   const round = Math.max(summary.promised.round, applier.leaderBallot.round);
   const found = { missing, fence, corruption: reading.corruption, walCorrupt: intact === null };
   return {
+    path: directory,
     identity,
     bootstrap,
     state,

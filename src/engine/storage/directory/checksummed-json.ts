@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import { corrupt, reread } from "../errors.ts";
 import type { FileSystem } from "../interface.ts";
@@ -15,6 +16,13 @@ export function writeChecksummed(
   const checksummed = { ...document, crc: crc32(JSON.stringify(document)) };
   const bytes = new TextEncoder().encode(`${JSON.stringify(checksummed, null, 2)}\n`);
   return replaceFile(fileSystem, path, (file) => file.write(bytes, 0));
+}
+
+/** Like `writeChecksummed`, but null deletes the document. */
+export async function replaceChecksummed(fileSystem: FileSystem, path: string, document: object | null): Promise<void> {
+  if (document !== null) return writeChecksummed(fileSystem, path, { ...document });
+  await fileSystem.remove(path);
+  await fileSystem.syncDirectory(dirname(path));
 }
 
 /**

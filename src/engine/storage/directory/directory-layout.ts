@@ -14,6 +14,12 @@ export const CLUSTER_ID_MISMATCH_FILE = "cluster-id-mismatch.json";
 export const SOCKETS_FILE = "sockets.json";
 export const PROGRESS_FILE = "progress.json";
 export const RESTORE_FILE = "restoring.json";
+/** Records that the data is secured, with its access rules. */
+export const SECURED_FILE = "secured.json";
+/** Records the root password of etcd that the member last applied. */
+export const ROOT_PASSWORD_FILE = "root-password.json";
+/** The files that protect the data. A recovery keeps them. */
+export const SECURITY_FILES = [SECURED_FILE, ROOT_PASSWORD_FILE];
 export const LOCK_FILE = "lock";
 /** A plain file that keeps etcd from starting in this directory, because etcd needs a subdirectory of this name. */
 export const NO_ETCD_FILE = "member";
@@ -31,7 +37,7 @@ const SNAPSHOT_PATTERN = /^(0|[1-9]\d{0,15})\.snap$/;
 /** The directory with a member's old data after a recovery. */
 export const REPLACED_PATTERN = /^replaced-[0-9a-f]{8}$/;
 const MEMBER_FILE =
-  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|cluster-id-mismatch|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
+  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|cluster-id-mismatch|sockets|progress|restoring|pending-swap|secured|root-password)\.json(\.tmp)?|wal\/(\d{10}\.wal|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
 
 /**
  * Whether `path`, relative to the data directory, is one of the files that a member writes. Only such files may ever be

@@ -3,7 +3,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { FileSystem, MemberDirectory } from "../interface.ts";
 import { join, RESTORE_FILE } from "./directory-layout.ts";
 import { readId } from "./origin.ts";
-import { readChecksummed, writeChecksummed, checkDocument } from "./checksummed-json.ts";
+import { readChecksummed, replaceChecksummed, writeChecksummed, checkDocument } from "./checksummed-json.ts";
 
 /** A restore, an import or a recovery that is not complete. A directory with this note bootstraps no empty cluster. */
 export interface RestoreNote {
@@ -23,9 +23,8 @@ export function saveNote(fileSystem: FileSystem, directory: string, note: Restor
   return writeChecksummed(fileSystem, join(directory, RESTORE_FILE), { ...note, peers: listed });
 }
 
-export async function removeNote(fileSystem: FileSystem, directory: string): Promise<void> {
-  await fileSystem.remove(join(directory, RESTORE_FILE));
-  await fileSystem.syncDirectory(directory);
+export function removeNote(fileSystem: FileSystem, directory: string): Promise<void> {
+  return replaceChecksummed(fileSystem, join(directory, RESTORE_FILE), null);
 }
 
 /**

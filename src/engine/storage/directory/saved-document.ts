@@ -1,0 +1,50 @@
+import { basename } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { Check } from "../../../base/input/checks.ts";
+import type { FileSystem } from "../interface.ts";
+import { readChecksummed, replaceChecksummed } from "./checksummed-json.ts";
+
+/**
+ * A small document in the data directory that a running member keeps up to date. No failure of the disk is thrown,
+ * because a member must start and serve on a full disk too.
+ */
+export class SavedDocument<T extends object> {
+  /** Null if there is no such document. */
+  value: T | null = null;
+  /** Why `value` is not on the disk. Call `save` to try again. */
+  problem: string | null = null;
+  readonly #fileSystem: FileSystem;
+  readonly #path: string;
+  #saved: T | null = null;
+  #writing = Promise.resolve();
+
+  constructor(fileSystem: FileSystem, path: string) {
+    this.#fileSystem = fileSystem;
+    this.#path = path;
+  }
+
+  /** Reads the document. If it exists but cannot be read, `fallback` takes its place. */
+  async load(check: Check<T>, fallback: T): Promise<this> {
+    this.value = this.#saved = await readChecksummed(this.#fileSystem, this.#path)
+      .then((document) => document && check(document, ""))
+      .catch(() => fallback);
+    return this;
+  }
+
+  /** Replaces the document. Null deletes it. */
+  save(value: T | null = this.value): Promise<void> {
+    this.value = value;
+    return (this.#writing = this.#writing.then(() => this.#write(value)));
+  }
+
+  async #write(value: T | null): Promise<void> {
+    try {
+      if (!isDeepStrictEqual(value, this.#saved)) await replaceChecksummed(this.#fileSystem, this.#path, value);
+      this.#saved = value;
+      this.problem = null;
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      this.problem = `Cannot write ${basename(this.#path)} in the data directory (${code ?? message}).`;
+    }
+  }
+}
