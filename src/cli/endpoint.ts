@@ -33,7 +33,7 @@ export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   return keys;
 }
 
-/** Whether these endpoints target a local cluster that serves no anonymous clients, as with `synod dev --secure`. */
+/** Whether these endpoints target a local cluster whose `access.json` says `Require`, as with `synod dev --secure`. */
 export async function isSecureLocalCluster(endpoint: string | undefined): Promise<boolean> {
   return (await SecurityFiles.read(localKeyDir(endpoint))).access?.clients === "Require";
 }

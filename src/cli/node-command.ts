@@ -61,7 +61,9 @@ export function nodeCommand(): Command {
         .conflicts("withoutKey"),
     )
     .addOption(
-      new Option("--secure", "refuse clients while the key directory has no valid access.json").env("SYNOD_SECURE"),
+      new Option("--secure", "treat the data as secured: refuse clients while there is no valid access.json").env(
+        "SYNOD_SECURE",
+      ),
     )
     .addOption(
       new Option(

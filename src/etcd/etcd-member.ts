@@ -131,7 +131,7 @@ export class EtcdMember {
     return this.host.service.member?.state ?? NO_USERS;
   }
 
-  /** The health of the etcd port. synod's own API needs no root password, so it can be ready earlier. */
+  /** The health of the etcd port. synod's own API does not wait for the root password, so it can be ready earlier. */
   health(): Health {
     const health = this.host.service.health();
     if (!health.ready || this.rootPassword?.isPending !== true) return health;

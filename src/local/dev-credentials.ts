@@ -17,7 +17,7 @@ export async function secureDevKeyDir(keyDir: string, host: string): Promise<voi
   const rules = [{ token: PRINCIPAL }, { commonName: PRINCIPAL }].flatMap((subject) =>
     (["write", "backup"] as const).map((may) => ({ ...subject, may })),
   );
-  const ca = await secureKeyDir(keyDir, [host], { name: PRINCIPAL, credentials, rules });
+  const { ca } = await secureKeyDir(keyDir, [host], { name: PRINCIPAL, credentials, rules });
   const { issueClientCertificate } = await import("../security/certificates/issue-certificates.ts");
   const client = await issueClientCertificate(ca, PRINCIPAL);
   await writeSecret(join(credentials, "tls.crt"), client.cert);

@@ -115,8 +115,10 @@ export class LocalCluster extends NodeProcesses {
         const { keyDir } = this.#directory;
         await ensureKey(keyDir);
         if (this.#options.secure === true) await secureDevKeyDir(keyDir, HOST);
-        else openKeyDir(keyDir);
-        for (const { name } of settings.nodes) this.#directory.reopen(name);
+        else {
+          openKeyDir(keyDir);
+          for (const { name } of settings.nodes) this.#directory.reopen(name);
+        }
         this.#keys = await followKeyDir(keyDir);
       }
       if (this.#options.firstPort !== undefined) this.#portClaim = await claimPorts(HOST, this.#options.firstPort);

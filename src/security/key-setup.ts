@@ -15,7 +15,7 @@ import {
   TLS_FILE,
 } from "./access/access-file.ts";
 import { type CertifiedKey, joinPem, splitPem } from "./certificates/pem.ts";
-import { CURRENT, readKeyDir } from "./cluster-key/key-directory.ts";
+import { CURRENT } from "./cluster-key/key-directory.ts";
 import { drawKey } from "./cluster-key/key.ts";
 
 /** The CA with its private key. Members do not read it. */
@@ -31,31 +31,44 @@ export interface NewClient {
   readonly rules: readonly AccessRule[];
 }
 
+/** What became of a new token. `ca` is null if the credentials lack it, because another CA has issued `tls.pem`. */
+export interface Added extends Pick<AccessFile, "clients"> {
+  readonly ca: CertifiedKey | null;
+}
+
 /** Creates the cluster key, unless the directory has one. */
 export async function ensureKey(keyDir: string): Promise<void> {
   if (!existsSync(join(keyDir, CURRENT))) await writeSecret(join(keyDir, CURRENT), `${drawKey()}\n`);
-  await readKeyDir(keyDir);
 }
 
-/** Creates a CA, a certificate for `hosts` and a first token, and returns the CA. Throws if one of them exists. */
-export async function secureKeyDir(keyDir: string, hosts: readonly string[], client: NewClient): Promise<CertifiedKey> {
+/** Creates a CA, a certificate for `hosts` and a first token. Throws if one of them exists. */
+export async function secureKeyDir(
+  keyDir: string,
+  hosts: readonly string[],
+  client: NewClient,
+): Promise<Added & { ca: CertifiedKey }> {
   refuseExisting(keyDir, [CA_KEY_FILE, TLS_FILE]);
-  await accessWith(keyDir, client, drawKey());
   const { createCa } = await import("./certificates/issue-certificates.ts");
   const ca = await createCa("synod");
+  // Add the token first. That can be refused, and a cluster key without access rules would start an open member.
+  const added = await writeToken(keyDir, client, ca);
   await ensureKey(keyDir);
   await writeSecret(join(keyDir, CA_KEY_FILE), joinPem(ca));
   await renewCertificate(keyDir, hosts);
-  await addToken(keyDir, client);
-  return ca;
+  return { ...added, ca };
 }
 
-/** Replaces `tls.pem` with a new certificate for `hosts`, by default those of the old one. Returns the certificate. */
-export async function renewCertificate(keyDir: string, hosts?: readonly string[]): Promise<X509Certificate> {
+/** Replaces `tls.pem` with a new certificate for its old names and `hosts`, and returns that. */
+export async function renewCertificate(keyDir: string, hosts: readonly string[]): Promise<X509Certificate> {
   const { issueServerCertificate } = await import("./certificates/issue-certificates.ts");
-  const ca = await readPem(join(keyDir, CA_KEY_FILE));
-  const names = hosts ?? namesIn(new X509Certificate((await readPem(join(keyDir, TLS_FILE))).cert));
-  const server = await issueServerCertificate(ca, [...new Set([...names, ...LOCAL_NAMES])]);
+  const { ca, old } = await readIssuer(keyDir);
+  if (ca === null)
+    throw badRequest(
+      `${keyDir} has no ${CA_KEY_FILE} that issued its ${TLS_FILE}. Nothing was changed. Renew that where it was issued.`,
+    );
+  const server = await issueServerCertificate(ca, [
+    ...new Set([...(old ? namesIn(old) : []), ...hosts, ...LOCAL_NAMES]),
+  ]);
   await writeSecret(join(keyDir, TLS_FILE), joinPem(server));
   return new X509Certificate(server.cert);
 }
@@ -66,18 +79,26 @@ export function namesIn({ subjectAltName = "" }: X509Certificate): string[] {
   return names.filter((name) => ![...LOCAL_NAMES, "0:0:0:0:0:0:0:1"].includes(name));
 }
 
-/** Adds a token to `access.json`, and writes it and the CA's certificate to the credentials directory. */
-export async function addToken(keyDir: string, client: NewClient): Promise<void> {
-  const token = drawKey();
-  const access = await accessWith(keyDir, client, token);
-  const ca = await readPem(join(keyDir, CA_KEY_FILE));
-  await writeSecret(join(client.credentials, CA_FILE), ca.cert);
-  await writeSecret(join(client.credentials, "token"), token);
-  await writeSecret(join(keyDir, ACCESS_FILE), access);
+/** Adds a token to an existing `access.json`, and writes its credentials. */
+export async function addToken(keyDir: string, client: NewClient): Promise<Added> {
+  if (!existsSync(join(keyDir, ACCESS_FILE)))
+    throw badRequest(
+      `${keyDir} has no ${ACCESS_FILE}. Copy a member's, or begin with \`synod secure init\`. Nothing was changed.`,
+    );
+  return writeToken(keyDir, client, (await readIssuer(keyDir)).ca);
 }
 
-/** The text of `access.json` with one more token. Throws if the client cannot be added. */
-async function accessWith(keyDir: string, { name, credentials, rules }: NewClient, token: string): Promise<string> {
+async function writeToken(keyDir: string, client: NewClient, ca: CertifiedKey | null): Promise<Added> {
+  const token = drawKey();
+  const access = await accessWith(keyDir, client, token);
+  if (ca !== null) await writeSecret(join(client.credentials, CA_FILE), ca.cert);
+  await writeSecret(join(client.credentials, "token"), token);
+  await writeSecret(join(keyDir, ACCESS_FILE), `${JSON.stringify(access, null, 2)}\n`);
+  return { ca, clients: access.clients };
+}
+
+/** The content of `access.json` with one more token. Throws if the client cannot be added. */
+async function accessWith(keyDir: string, { name, credentials, rules }: NewClient, token: string): Promise<AccessFile> {
   refuseExisting(credentials, ["token", CA_FILE, CURRENT]);
   if (resolve(credentials) === resolve(keyDir)) throw badRequest("The credentials need a directory of their own.");
   const path = join(keyDir, ACCESS_FILE);
@@ -91,7 +112,7 @@ async function accessWith(keyDir: string, { name, credentials, rules }: NewClien
   const access = { ...old, tokens: [...tokens, { name, sha256: sha256(token) }], rules: [...old.rules, ...added] };
   if (!access.rules.some((rule) => "token" in rule && rule.token === name))
     throw badRequest(`No rule in ${path} names ${name}, so give a prefix. Nothing was changed.`);
-  return `${JSON.stringify(parseAccessFile(JSON.stringify(access)), null, 2)}\n`;
+  return parseAccessFile(JSON.stringify(access));
 }
 
 function refuseExisting(directory: string, names: readonly string[]): void {
@@ -99,8 +120,15 @@ function refuseExisting(directory: string, names: readonly string[]): void {
   if (found !== undefined) throw badRequest(`${found} already exists. Nothing was changed.`);
 }
 
-async function readPem(path: string): Promise<CertifiedKey> {
-  if (!existsSync(path)) throw badRequest(`There is no ${path}. \`synod secure init\` makes it. Nothing was changed.`);
+/** The members' certificate, if there is one, and the CA in `ca.pem` unless that certificate is from another. */
+async function readIssuer(keyDir: string): Promise<{ ca: CertifiedKey | null; old: X509Certificate | null }> {
+  const [ca, tls] = [await readPem(join(keyDir, CA_KEY_FILE)), await readPem(join(keyDir, TLS_FILE))];
+  const old = tls && new X509Certificate(tls.cert);
+  return { old, ca: ca !== null && old?.verify(new X509Certificate(ca.cert).publicKey) === false ? null : ca };
+}
+
+async function readPem(path: string): Promise<CertifiedKey | null> {
+  if (!existsSync(path)) return null;
   const pair = splitPem(await readFile(path, "utf8"));
   if (pair === null) throw badRequest(`${path} must contain a private key and the certificate for that key.`);
   return pair;

@@ -1,13 +1,12 @@
-import { chownSync, readdirSync, readFileSync, statSync, writeFileSync, mkdirSync } from "node:fs";
+import { chownSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { X509Certificate } from "node:crypto";
 import { expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
 import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
+import { KEY, TLS_PEM } from "../security/access/secure-cluster.ts";
 
-const KEY = "7a".repeat(32);
-
-async function inEmptyFolder() {
+async function inEmptyDirectory() {
   const members = await SeparateMembers.create();
   onTestFinished(() => members.remove());
   const { directory } = members;
@@ -30,8 +29,8 @@ async function inEmptyFolder() {
 }
 
 it("makes a secured cluster, adds a token for a prefix, and renews the certificate, all without a restart", async () => {
-  const { members, type, succeeds, read, pathOf, files } = await inEmptyFolder();
-  await succeeds("secure init --hosts 127.0.0.2,fd00::1,kv.example.com");
+  const { members, type, succeeds, read, pathOf, files } = await inEmptyDirectory();
+  await succeeds("secure init --hosts 127.0.0.2,[fd00::1],kv.example.com");
   for (const path of Object.keys(files())) expect(statSync(pathOf(path)).mode & 0o777, path).toBe(0o600);
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   await members.launch("a", address, { nodeOptions: ["--key-dir", pathOf("key"), "--peers", `a=${address}`] });
@@ -55,18 +54,18 @@ it("makes a secured cluster, adds a token for a prefix, and renews the certifica
   await succeeds("secure renew --hosts other.example.com");
   expect(["other.example.com", "kv.example.com"].map((host) => certificate().checkHost(host))).toEqual([
     "other.example.com",
-    undefined,
+    "kv.example.com",
   ]);
 });
 
 it("keeps the key, Accept and the rules of a key directory, and gives a restored rule its token", async () => {
-  const { succeeds, read, pathOf } = await inEmptyFolder();
+  const { succeeds, read, pathOf } = await inEmptyDirectory();
   const rule = { token: "reader", prefix: "config/", may: "read" };
   mkdirSync(pathOf("key"));
   writeFileSync(pathOf("key/current"), KEY);
   writeFileSync(pathOf("key/access.json"), JSON.stringify({ clients: "Accept", rules: [rule] }));
   await succeeds("secure init --hosts a");
-  await succeeds("secure add-token reader");
+  expect(await succeeds("secure add-token reader")).toContain("says Accept");
   expect(read("key/current")).toBe(KEY);
   expect(JSON.parse(read("key/access.json"))).toMatchObject({
     clients: "Accept",
@@ -76,7 +75,7 @@ it("keeps the key, Accept and the rules of a key directory, and gives a restored
 });
 
 it("refuses wrong input, and changes no file", async () => {
-  const { type, succeeds, files, pathOf } = await inEmptyFolder();
+  const { type, succeeds, files, pathOf } = await inEmptyDirectory();
   await succeeds("secure init --hosts a");
   if (process.getuid?.() === 0) chownSync(pathOf("key"), 65_532, 65_532);
   await succeeds("secure add-token worker a/");
@@ -87,6 +86,7 @@ it("refuses wrong input, and changes no file", async () => {
     "init --hosts a --key-dir other": "token already exists",
     "init --hosts a --key-dir other --credentials other": "directory of their own",
     "init --hosts a:7400 --key-dir other": "without ports",
+    "init --hosts fe80::1%eth0 --key-dir other": "name each host",
     "init --hosts * --key-dir other": "name each host",
     "add-token worker b/ --credentials other": "already has a token named worker",
     "add-token other b/ --credentials worker": "token already exists",
@@ -94,8 +94,8 @@ it("refuses wrong input, and changes no file", async () => {
     "add-token other --may read": "give a prefix",
     "add-token other ": "prefix must not be empty",
     "add-token other b/ --may backup": "cannot have a prefix",
-    "add-token other b/ --key-dir worker": "There is no worker/ca.pem",
-    "renew --key-dir other": "There is no other/ca.pem",
+    "add-token other b/ --key-dir worker": "worker has no access.json",
+    "renew --key-dir other": "other has no ca.pem",
   })) {
     const { code, output } = await type(`secure ${words}`);
     expect(output, words).toContain(why);
@@ -103,3 +103,17 @@ it("refuses wrong input, and changes no file", async () => {
   }
   expect(files()).toEqual(before);
 });
+
+it.each(["ca.pem", "no ca.pem"])(
+  "adds a token beside a certificate from another CA and %s, but never replaces it",
+  async (kind) => {
+    const { type, succeeds, pathOf, read } = await inEmptyDirectory();
+    await succeeds("secure init --hosts a");
+    writeFileSync(pathOf("key/tls.pem"), TLS_PEM);
+    if (kind === "no ca.pem") rmSync(pathOf("key/ca.pem"));
+    expect(await succeeds("secure add-token worker a/")).toContain("Put the CA of your tls.pem there too");
+    expect(readdirSync(pathOf("worker"))).toEqual(["token"]);
+    expect(await type("secure renew")).toEqual({ code: 1, output: expect.stringContaining("where it was issued") });
+    expect(read("key/tls.pem")).toBe(TLS_PEM);
+  },
+);

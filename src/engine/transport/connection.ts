@@ -186,7 +186,7 @@ export class Connection {
     return this.#proof?.provenKey ?? "";
   }
 
-  /** Closes the link if the peer's key is no longer `accepted`. If that key is not the newest, asks for a newer one. */
+  /** Closes the link if the peer's key is no longer `accepted`. While that key is not the newest, proves ours again. */
   checkKey(accepted: readonly string[]): void {
     if (this.#phase !== "up" || this.provenKey === accepted[0]) return;
     if (accepted.includes(this.provenKey)) this.#sendRenewals();

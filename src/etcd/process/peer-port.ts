@@ -18,8 +18,8 @@ const OPEN_TO_PEERS =
 const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
 
 /**
- * Closes all routes but those for peers and probes, because synod's own API knows nothing of etcd's users. That holds
- * for verified peers too, because clients often have certificates from the same CA.
+ * Closes all routes but those for peers and probes, because synod's own API cannot check the roles of etcd's users.
+ * That holds for verified peers too, because clients often have certificates from the same CA.
  */
 function refuseRoute(id: string): SynodError | null {
   return PEER_ROUTES.has(id) ? null : new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);

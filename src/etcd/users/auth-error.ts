@@ -34,7 +34,7 @@ const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noPermission: ["invalidArgument", "permission not given"],
   noRootPassword: ["unavailable", "the root password is not set yet; see the member's log"],
   fixedRoot: ["failedPrecondition", "the member's settings require its root password; change it there"],
-  tooRemote: ["permissionDenied", `${ONLY_LOCAL} Or enable authentication, and log in.`],
+  tooRemote: ["permissionDenied", ONLY_LOCAL],
 };
 
 /** A request was rejected by etcd's access control (users and roles). */

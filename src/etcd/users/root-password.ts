@@ -19,22 +19,29 @@ import { MAX_NEW_PASSWORD_BYTES, type Passwords } from "./passwords.ts";
 
 const MAX_FILE_BYTES = 1_024;
 const STALE =
-  "The cluster has another root password than this member's settings, and keeps it. Give all members the same.";
+  "The cluster has another root password than this member's settings, and keeps it. Give this member the cluster's, or give all running members a new one.";
 
-/**
- * The hash of the password that this member last applied. If it has no `hash`, the member counts its next password as
- * applied, because it cannot tell whether that one is old.
- */
-export type AppliedPassword = SavedDocument<{ readonly hash?: string }>;
+/** What a member remembers across restarts. It is empty if the member cannot tell whether its password is old. */
+interface Applied {
+  /** The hash of the password that this member last applied. */
+  readonly own?: string;
+  /** The hash of root's password when this member last looked. */
+  readonly seen?: string;
+}
+
+export type AppliedPassword = SavedDocument<Applied>;
 
 /** With `joinsEmpty`, records that the member's password must not replace that of the cluster which it joins. */
 export async function loadAppliedPassword(
-  fileSystem: FileSystem,
+  disk: FileSystem,
   data: string,
   joinsEmpty: boolean,
 ): Promise<AppliedPassword> {
-  const applied: AppliedPassword = new SavedDocument(fileSystem, join(data, ROOT_PASSWORD_FILE));
-  await applied.load(object<{ hash?: string }>({ hash: text }), {});
+  const applied = await SavedDocument.load(
+    disk,
+    join(data, ROOT_PASSWORD_FILE),
+    object<Applied>({ own: text, seen: text }),
+  );
   if (joinsEmpty) await applied.save({});
   return applied;
 }
@@ -68,7 +75,7 @@ export class RootPassword {
   #isInForce = false;
   /** The last password that this process has applied. */
   #applied: string | null = null;
-  /** The hash of root's password when this member went down. Empty if it had none, and after the first attempt. */
+  /** The hash of root's password after the replay. It stands in for `seen` if the member has no record. */
   #hashAtStart = "";
   /** The last comparison of a password with root's, because bcrypt is too slow to repeat it every second. */
   #compared = { password: "", hash: "", matches: false };
@@ -77,10 +84,11 @@ export class RootPassword {
   constructor(member: Member, read: () => Promise<string>) {
     this.#member = member;
     this.#read = read;
-    this.close = reloadFiles(
-      () => this.apply(),
-      (error) => member.host.onFault(error, "root password"),
-    );
+    const onFault = (error: unknown): void => member.host.onFault(error, "root password");
+    const stopReloading = reloadFiles(() => this.apply(), onFault);
+    // The first member of a restored cluster replaces the backup's password at once, because the others keep it.
+    const unfollow = member.host.service.events(({ type }) => type === "leaderReady" && this.apply().catch(onFault));
+    this.close = () => [stopReloading, unfollow].forEach((stop) => stop());
   }
 
   /** Call this when the member has replayed its WAL, before it has heard from its peers. */
@@ -112,36 +120,35 @@ export class RootPassword {
   }
 
   async #apply(): Promise<void> {
-    const { appliedPassword } = this.#member.host;
+    const { passwords, host } = this.#member;
     const password = await this.#read().catch(({ message }: Error) => this.#reportFailure(message));
     if (password === undefined) return;
-    if (password !== this.#applied || this.isPending) {
-      const last = appliedPassword.value?.hash;
-      const isApplied = last !== undefined && (await this.#member.passwords.matches(password, last, this.#asker));
+    let own = host.appliedPassword.value?.own;
+    if (own === undefined || password !== this.#applied || this.isPending) {
+      const isApplied = own !== undefined && (await passwords.matches(password, own, this.#asker));
       // Check the local state first, so that root can still rescue the data of a member restarted without a quorum.
       const wasPending = this.isPending;
       this.#isInForce ||= isApplied || (await this.#matches(password));
       if (wasPending && !this.isPending) return;
       await this.#member.catchUp();
       const { revision, enabled } = this.#member.auth.users;
-      if (!enabled || !(isApplied || this.#mayBeOld || (await this.#matches(password)))) {
+      if (!enabled || !(isApplied || this.#wasAway || (await this.#matches(password)))) {
         await this.#write(password, revision);
         if (!(await this.#matches(password))) return;
       }
-      if (await this.#matches(password)) await appliedPassword.save({ hash: this.#compared.hash });
-      else if (!isApplied)
-        await appliedPassword.save({ hash: await this.#member.passwords.hash(password, this.#asker) });
-      [this.#applied, this.#isInForce, this.#hashAtStart] = [password, true, ""];
+      if (own === undefined || !isApplied) own = await passwords.hash(password, this.#asker);
+      this.#applied = password;
+      this.#isInForce = true;
     }
-    if (appliedPassword.problem !== null) await appliedPassword.save();
-    this.#report((await this.#matches(password)) ? appliedPassword.problem : STALE);
+    await host.appliedPassword.save({ own, seen: this.#rootHash });
+    this.#report((await this.#matches(password)) ? host.appliedPassword.problem : STALE);
   }
 
-  /** Whether this member was away when root's password last changed, so that its own may be an earlier one. */
-  get #mayBeOld(): boolean {
+  /** Whether this member missed the last change of root's password, so that its own may be an earlier one. */
+  get #wasAway(): boolean {
     const { value } = this.#member.host.appliedPassword;
-    if (value !== null && value.hash === undefined) return true;
-    return this.#hashAtStart !== "" && ![this.#hashAtStart, value?.hash].includes(this.#rootHash);
+    if (this.#applied !== null) return false;
+    return value === null ? ![this.#rootHash, ""].includes(this.#hashAtStart) : value.seen !== this.#rootHash;
   }
 
   async #matches(password: string): Promise<boolean> {

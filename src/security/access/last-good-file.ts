@@ -29,6 +29,16 @@ export class LastGoodFile<T> {
     return this.existed && this.value === null;
   }
 
+  /** Goes back to the state of a file that never existed. */
+  forget(): void {
+    this.value = this.fingerprint = this.problem = this.#text = null;
+    this.existed = false;
+  }
+
+  get isMissing(): boolean {
+    return this.problem === `${this.#name} is missing.`;
+  }
+
   /** Resolves with true if `value` or `isUnusable` changed. Never rejects. */
   async refresh(directory: string): Promise<boolean> {
     const path = join(directory, this.#name);

@@ -2,8 +2,8 @@ import type { AccessRule } from "./access-file.ts";
 
 /** An authenticated client: its name and its method of authentication. */
 export type Principal =
-  /** `bypassesLogins` is set on synod's own API, where nothing checks etcd's users. */
-  | { readonly kind: "anonymous"; readonly bypassesLogins?: true }
+  /** `onOwnPort` marks a client of synod's own API, which cannot log in as one of etcd's users. */
+  | { readonly kind: "anonymous"; readonly onOwnPort?: true }
   /** A client on an etcd port that requires a password. The port limits it to the roles of its user. */
   | { readonly kind: "etcdUser" }
   | { readonly kind: "clusterKey"; readonly fingerprint: string }

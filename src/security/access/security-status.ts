@@ -2,7 +2,7 @@
 export interface SecurityStatus {
   /**
    * `Open`: the member has no `access.json`, and its data was never secured. It serves anonymous clients on its own
-   * machine, or everywhere with `--without-key`.
+   * machine, or everywhere with `--without-key`, unless etcd's authentication is enabled.
    */
   readonly clients: "Open" | "Accept" | "Require";
   /** Fingerprints of the `access.json`, `tls.pem` and `ca.crt` in use. Null if there is none. */

@@ -97,9 +97,14 @@ export class SecurityFiles {
     return this.#access.value?.file ?? (isSecured ? CLOSED : null);
   }
 
-  /** The rules in force, or else the remembered ones. Undefined if the member knows none. */
-  get rules(): readonly AccessRule[] | undefined {
-    return (this.#access.value?.file ?? this.#remembered)?.rules;
+  /**
+   * The rules in force, or else the remembered ones. Undefined if the data is open and has none, so that it is open
+   * after a restore too. `unknown` if `access.json` is lost, and no rules are remembered.
+   */
+  get rulesForBackups(): readonly AccessRule[] | "unknown" | undefined {
+    const { access } = this;
+    if (access === CLOSED) return this.#remembered?.rules ?? (this.whyClosed === null ? [] : "unknown");
+    return access?.clients === "Accept" && access.rules.length === 0 ? undefined : access?.rules;
   }
 
   /** Why only the cluster key has access. Null if others have too, or if that is meant, as in an embedded member. */
@@ -139,6 +144,12 @@ export class SecurityFiles {
     // Load the rules last, because new rules may require clients to use TLS.
     for (const file of [this.#ca, this.#tls, this.#access]) {
       if (await file.refresh(this.#directory)) for (const listener of this.#listeners) listener();
+    }
+    // Only a file that protects the data stays in force when it is deleted.
+    if (this.#access.isMissing && this.access?.clients === "Accept") {
+      this.#access.forget();
+      this.#remembered = null;
+      for (const listener of this.#listeners) listener();
     }
     if (this.#record?.problem) void this.#record.save();
   }

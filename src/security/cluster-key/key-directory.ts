@@ -12,11 +12,11 @@ const PREVIOUS = "previous";
  * Reads the keys in a directory, such as a mounted Secret: the file `current` and, if it exists, `previous`. Throws
  * `SYNOD_ERR_BAD_REQUEST` if there is no current key or a file does not contain a key.
  */
-export async function readKeyDir(directory: string): Promise<readonly Key[]> {
+export async function readKeyDir(directory: string, withPrevious = true): Promise<readonly Key[]> {
   const current = await readKey(join(directory, CURRENT));
   if (current === null)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The key directory ${directory} has no file "${CURRENT}".`);
-  const previous = await readKey(join(directory, PREVIOUS));
+  const previous = withPrevious ? await readKey(join(directory, PREVIOUS)) : null;
   return previous === null ? [current] : [current, previous];
 }
 

@@ -11,8 +11,8 @@ interface RingKey {
 /** The most cluster keys accepted at once: `current`, `previous`, and the last removed ones. */
 const MAX_KEYS = 4;
 /**
- * How long a removed key is still accepted. Even if all members have its successor, commands may need a moment to read
- * that. Otherwise it is as long as a kubelet may take to mount a new Secret, with room to spare.
+ * How long a removed key is still accepted. `least` applies once all members have its successor, and gives commands a
+ * moment to read that too. `most` waits for slow kubelets, and ends early enough for the documented ten minutes.
  */
 const GRACE_MS = { least: 10_000, most: 9.5 * 60_000 };
 
@@ -25,7 +25,7 @@ export class KeyRing {
   #keys: readonly RingKey[];
   readonly #read: (() => Promise<readonly Key[]>) | undefined;
 
-  /** `keys` has at least one entry, the preferred one first. `read` is for `reread`. */
+  /** `keys` has at least one entry, the preferred one first. A command gives `read` to follow a rotation. */
   constructor(keys: readonly Key[], read?: () => Promise<readonly Key[]>) {
     this.#keys = distinct(keys.map(ringKey));
     this.#read = read;

@@ -45,7 +45,7 @@ export interface AccessControl {
   readonly certificate: CertifiedKey | null;
   /**
    * Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. `isPeerRoute` says
-   * that members call this route on each other, and that it has nothing to do with keys.
+   * that members call this route on each other, and that it shows no stored data.
    */
   admit(request: IncomingMessage, isPeerRoute?: boolean): AdmittedClient | Promise<AdmittedClient>;
   /**

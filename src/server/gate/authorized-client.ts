@@ -19,7 +19,7 @@ export interface ClientHost {
   readonly service: Service;
   readonly audit: AuditLog;
   policy: Policy;
-  /** Null if the member knows no users of etcd. */
+  /** Null in a member without etcd's API, such as an embedded one. */
   logins: EtcdLogins | null;
   /** The clients that have a WebSocket, a watch or a stream open. */
   readonly connected: Set<AuthorizedClient>;
@@ -70,7 +70,7 @@ export class AuthorizedClient implements AdmittedClient, Authority {
 
   get logins(): EtcdLogins | null {
     const { policy, logins } = this.#host;
-    return policy.clients === "Open" && "bypassesLogins" in this.principal ? logins : null;
+    return policy.clients === "Open" && "onOwnPort" in this.principal ? logins : null;
   }
 
   require(need: Need, action: string): void {
@@ -142,7 +142,7 @@ export class AuthorizedClient implements AdmittedClient, Authority {
   }
 
   /**
-   * Closes the client's open connections if its token has expired or a rule was removed. Adding a rule closes nothing.
+   * Closes the client's open connections if it has lost a permission, or its token or key is no longer valid.
    */
   review(nowMs: number): void {
     const { principal } = this;
@@ -151,7 +151,11 @@ export class AuthorizedClient implements AdmittedClient, Authority {
     this.#permissions = isExpired ? Permissions.NONE : this.#policy.permissionsOf(principal);
     const isIntact = !this.permissions.isEmpty && this.#permissions.keeps(this.#reviewed);
     this.#reviewed = this.#permissions;
-    if (isIntact) return;
+    if (!isIntact) this.revoke();
+  }
+
+  /** Closes the client's open connections. */
+  revoke(): void {
     this.#host.connected.delete(this);
     this.revocations += 1;
     const ends = this.#ends ?? [];

@@ -86,10 +86,15 @@ export class AuthorizedService implements Service {
     const { permissions, counters } = this.#client;
     counters.writes += 1;
     counters.writtenBytes += command.length;
-    if (permissions.write.isAll) return this.#service.write(this.#owned(command), done);
-    const denial = authorizeCommand(permissions, decodeCommand(withoutEtcdPrincipal(command)));
+    if (permissions.write.isAll && !this.#client.logins) return this.#service.write(this.#owned(command), done);
+    const denial = permissions.write.isAll
+      ? null
+      : authorizeCommand(permissions, decodeCommand(withoutEtcdPrincipal(command)));
     if (denial !== null) return done(this.#client.deny(denial));
     this.#service.write(this.#owned(command), (outcome) => {
+      // Withhold what a transaction has read, if a lagging member let it in after etcd's authentication was enabled.
+      if (this.#needsLogin && "type" in outcome && outcome.type === "transaction")
+        return done(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
       const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
       done(isForeign ? this.#client.deny(FOREIGN_LEASE) : outcome);
     });
@@ -191,7 +196,11 @@ export class AuthorizedService implements Service {
 
   archiving(): Archiving {
     this.#client.require("archiver", "archive the log");
-    return this.#service.archiving();
+    const archiving = this.#service.archiving();
+    return {
+      report: (report) => archiving.report(report),
+      readLog: (after) => archiving.readLog(after).finally(() => this.#client.require("client", "archive the log")),
+    };
   }
 
   /** An export can take minutes, so the permissions are checked again before each part. */

@@ -32,7 +32,7 @@ export interface GateOptions extends AuditOutput {
 }
 
 const ANONYMOUS: Principal = { kind: "anonymous" };
-const ANONYMOUS_ON_OWN_PORT: Principal = { kind: "anonymous", bypassesLogins: true };
+const ANONYMOUS_ON_OWN_PORT: Principal = { kind: "anonymous", onOwnPort: true };
 const MAX_SHARED = 4096;
 
 /**
@@ -67,6 +67,8 @@ export class Gate implements AccessControl {
       if (files.access === this.#host.policy.file) return;
       this.#host.policy = this.#loadPolicy();
       this.#shared.clear();
+      // `Accept` was deleted. Its clients must connect again, because only a request shows whether they are local.
+      if (this.clients === "Open") for (const client of this.#host.connected) client.revoke();
       this.#review();
     });
   }
@@ -89,7 +91,7 @@ export class Gate implements AccessControl {
     return { clients: this.clients, ...files, problems, lastPlainRequestMs: this.#host.audit.lastPlainMs };
   }
 
-  /** Call this once a second. It ends the connections whose tokens have expired. */
+  /** Call this once a second. It ends the connections of clients that have lost their access. */
   tick(): void {
     this.#host.audit.tick();
     this.#review();
@@ -105,9 +107,10 @@ export class Gate implements AccessControl {
     const encrypted = socket instanceof TLSSocket;
     if (!encrypted || authorization === undefined || this.clients === "Open" || this.files.whyClosed !== null) {
       this.#admitAnonymous(encrypted, address);
-      if (this.isTooRemote(request)) this.#refuse(new SynodError("SYNOD_ERR_UNAUTHENTICATED", ONLY_LOCAL), address);
       // Members without a key are anonymous to each other, so etcd's authentication must not close their routes.
-      return this.#clientOf(isPeerRoute && this.#keys === null ? ANONYMOUS : ANONYMOUS_ON_OWN_PORT, address);
+      const client = this.#clientOf(isPeerRoute && this.#keys === null ? ANONYMOUS : ANONYMOUS_ON_OWN_PORT, address);
+      if (this.isTooRemote(request)) this.#refuse(new SynodError("SYNOD_ERR_UNAUTHENTICATED", ONLY_LOCAL), address);
+      return client;
     }
     const principal = this.#authenticate(request, address);
     if (principal instanceof Promise) return principal.then((verified) => this.#clientOf(verified, address));
@@ -124,7 +127,7 @@ export class Gate implements AccessControl {
     return this.#sharedClient({ kind: "commonName", name });
   }
 
-  /** A client with access to all keys. Use it only on an etcd port that requires a login, and checks roles itself. */
+  /** A client that no rule limits. Use it only on an etcd port that requires a login, and checks roles itself. */
   forEtcdUser(): AdmittedClient {
     return this.#sharedClient({ kind: "etcdUser" });
   }

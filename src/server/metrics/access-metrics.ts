@@ -29,7 +29,7 @@ export class AccessMetrics {
     this.#expiry = gauge("synod_certificate_expiry_timestamp_seconds", "When the certificate expires, or 0.");
     this.#problems = gauge(
       "synod_security_problems",
-      "Files in the key directory that are missing, broken or expired.",
+      "Security files that are missing, broken, expired or out of date.",
     );
   }
 

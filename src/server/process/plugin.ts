@@ -24,10 +24,7 @@ export interface Plugin<S> {
   /** The TLS settings for links between members, if they use certificates instead of the cluster key. */
   readonly peerTls: LinkTls | null;
   beforeDirectoryOpens(parts: DirectoryParts): Promise<void>;
-  /**
-   * Runs under the directory's lock, before the member listens. `isEmpty` says that the member has no cluster, and is
-   * no part of a restore.
-   */
+  /** Runs under the directory's lock, before the member listens. `isEmpty` says that it has no cluster yet. */
   afterDirectoryOpens(parts: DirectoryParts, isEmpty: boolean): Promise<void>;
   attach(host: PluginHost<S>): AttachedPlugin;
 }

@@ -20,11 +20,16 @@ export function followKeys(
   return reloadFiles(
     async () => {
       keys.expire(!peersUseCurrentKeys());
-      keys.update(await readKeyDir(keyDir));
+      const read = await readKeyDir(keyDir).catch(async (error: unknown) => {
+        // A key in `previous` counts as removed if that file was emptied or shredded.
+        keys.update(await readKeyDir(keyDir, false));
+        throw error;
+      });
+      keys.update(read);
       if (keys.fingerprints.join() !== logged) log.info({ keys: keys.fingerprints }, "cluster keys changed");
       logged = keys.fingerprints.join();
     },
-    (error) => log.warn({ err: error }, "cannot read the key directory; the keys already loaded stay valid"),
+    (error) => log.warn({ err: error }, "cannot read the key directory; the last current key stays valid"),
   );
 }
 
@@ -42,7 +47,7 @@ export function followAccess(gate: Gate, log: Logger, service: MemberService): (
     const files = [access, tls, ca].join("");
     if (files !== logged.files) log.info({ clients, access, tls, ca }, "security files loaded");
     for (const problem of problems) {
-      if (!logged.problems.includes(problem)) log.warn({ problem }, "a file in the key directory has a problem");
+      if (!logged.problems.includes(problem)) log.warn({ problem }, "a security file has a problem");
     }
     logged = { files, problems };
     service.memberMetrics.access.filesRead(gate.files.validity, problems.length);

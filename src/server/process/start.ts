@@ -32,7 +32,9 @@ import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
 import type { MemberStart } from "../../engine/bootstrap/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
-import { loadSecured, rulesForBackup } from "./access-rules.ts";
+import { join, SECURED_FILE } from "../../engine/storage/directory/directory-layout.ts";
+import { SavedDocument } from "../../engine/storage/directory/saved-document.ts";
+import { readSecured } from "../../security/access/access-file.ts";
 import { followAccess, followKeys } from "./reload-certificates-and-keys.ts";
 import { monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
@@ -109,9 +111,11 @@ export async function startMember<S extends MemberService>(
       await requireOwnDirectory(pinned, options);
       await plugin?.beforeDirectoryOpens(parts);
       directory = await openDirectory(options, machine, fileSystem, disk, log);
-      await settings.security.remember(await loadSecured(fileSystem, options.data));
+      await plugin?.afterDirectoryOpens(parts, isEmpty());
+      await settings.security.remember(
+        await SavedDocument.load(fileSystem, join(options.data, SECURED_FILE), readSecured),
+      );
       const note = "fence" in directory ? null : await loadNote(fileSystem, options.data, directory);
-      await plugin?.afterDirectoryOpens(parts, isEmpty() && note === null);
       const mismatchWindow = new MismatchWindow(fileSystem, options.data);
       if (!("fence" in directory)) await mismatchWindow.load();
       return await new MemberProcess({ ...parts, directory, note, mismatchWindow }, createService).start();
@@ -298,7 +302,7 @@ class MemberProcess<S extends MemberService> {
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
       security: () => this.#access.status(this.#plugin?.problems),
-      accessRules: () => rulesForBackup(settings.security, () => this.#service.status().peers, fetch),
+      accessRules: () => settings.security.rulesForBackups,
       cpu: this.#cpu,
       accounting: this.#accounting,
       fetch,

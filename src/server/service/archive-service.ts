@@ -8,6 +8,7 @@ import { digestOfRules } from "../../api/backup-format.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Position } from "../../store/position.ts";
+import { BackupRules } from "./backup-rules.ts";
 import type { DiskGauge } from "./disk-gauge.ts";
 import { LogTail } from "./log-tail.ts";
 import type { ServiceParts } from "./member-service.ts";
@@ -21,6 +22,7 @@ type WallClock = { wallMs(): number };
 
 /** A member's side of archiving. It serves the log, keeps it for a while, and knows what is not archived yet. */
 export class ArchiveService implements Archiving {
+  readonly rules: BackupRules;
   readonly #member: StoreMember;
   readonly #record: BootstrapRecord;
   readonly #parts: ServiceParts;
@@ -30,6 +32,7 @@ export class ArchiveService implements Archiving {
   #needed: readonly (readonly number[])[] = [];
 
   constructor(member: StoreMember, record: BootstrapRecord, parts: ServiceParts, disk: DiskGauge, clock: WallClock) {
+    this.rules = new BackupRules(parts);
     this.#member = member;
     this.#record = record;
     this.#parts = parts;
@@ -42,10 +45,10 @@ export class ArchiveService implements Archiving {
 
   async readLog(after: Position | null): Promise<LogPage> {
     const askedMs = this.#clock.wallMs();
-    const rules = digestOfRules(await this.#parts.accessRules());
     await this.#ask((done) => this.#member.read(done));
     const read = await this.#tail.read(after);
     if (this.#member.status.refusal !== null) throw this.#member.status.refusal;
+    const rules = digestOfRules(this.rules.forLog());
     const watermarks = this.#table.watermarks.map(({ name, timelineNumber, slot }) => ({ name, timelineNumber, slot }));
     return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#table.usersSlot, watermarks, rules };
   }

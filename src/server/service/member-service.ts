@@ -69,8 +69,8 @@ export interface ServiceParts {
   /** The cluster's keys; null when it has none. */
   readonly keys: KeyRing | null;
   security(): SecurityStatus;
-  /** The access rules that go into backups. Undefined if the data is open. Rejects if the member lacks them. */
-  accessRules(): Promise<readonly unknown[] | undefined>;
+  /** As `SecurityFiles.rulesForBackups`. */
+  accessRules(): readonly unknown[] | "unknown" | undefined;
   readonly cpu: Pick<CpuThrottling, "share">;
   readonly accounting: MemoryAccounting;
   /** Sends an HTTP request to another member. */

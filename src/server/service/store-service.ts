@@ -89,7 +89,9 @@ export class StoreService extends MemberService<StoreMember> {
     const member = this.runningMember();
     if (consistency !== "local") await this.ask((done) => member.read(done));
     const { name } = this.parts.storage.identity;
-    const rules = only === "keyspace" ? undefined : await this.parts.accessRules();
+    const hasArchive = member.state.archive.watermarks.length > 0;
+    const rules =
+      only === "keyspace" ? undefined : await this.archiving().rules.forBackup(hasArchive, this.status().peers);
     const { cluster, origin } = this.record();
     return takeBackup(member, { cluster, origin, member: name, release: this.parts.version, rules });
   }

@@ -67,12 +67,16 @@ test("a member that returns with an old password keeps the cluster's, but a chan
 });
 
 test("a member that got only the first of two changes while it was down keeps the cluster's password", async () => {
-  const { a, c, give, working, expectStale } = await threeMembers();
+  const { cluster, a, c, give, working, expectStale } = await threeMembers();
   await c.stop();
   await give("second", "a", "b", "c");
   await expect.poll(() => working(a)).toBe("second");
   await give("third", "a", "b");
   await expect.poll(() => working(a)).toBe("third");
+  // c catches up once before it has looked at its password.
+  await cluster.members.launch("c", c.address, { nodeOptions: ["--key-dir", cluster.keyDir] });
+  await cluster.untilAll(({ health }) => health.ready);
+  await c.stop();
   await c.start();
   await expectStale(c, "third");
 

@@ -132,7 +132,7 @@ const WITHOUT_PROCESS: Omit<ServiceParts, "storage" | "files" | "begin"> = {
   cpu: { share: 0 },
   accounting: new MemoryAccounting(MEMORY.clientsBytes, () => {}),
   limits: { within: (task) => task() },
-  accessRules: async () => undefined,
+  accessRules: () => undefined,
   pluginStatus: () => undefined,
   security: needsProcess,
   fetch: needsProcess,

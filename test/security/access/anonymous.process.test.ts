@@ -1,3 +1,5 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../../src/client/client.ts";
 import { connect, logIn, OWN, protect } from "../../etcd/logins/users.ts";
@@ -38,6 +40,18 @@ it("a request that a proxy on the member's machine has forwarded is not local, o
   );
 });
 
+it("deleting Accept closes a running member again, and ends the watches that it had admitted", async () => {
+  const { cluster, a } = await keyedMembers();
+  const headers = { via: "proxy" };
+  await cluster.setAccess({ clients: "Accept" });
+  const stream = await fetch(`${a.url}/v1/watch?prefix=a/`, { headers });
+  expect(stream.status).toBe(200);
+  await rm(join(cluster.keyDir, "access.json"));
+  expect(await stream.text()).toContain("SYNOD_ERR_STOPPING");
+  expect(await answerOf(`${a.url}/v1/kv/a`, { headers })).toMatch(WAYS_IN);
+  expect((await a.status()).security).toMatchObject({ clients: "Open", access: null, problems: [] });
+});
+
 it("etcd's authentication closes the own port of every member, and its open watches, until it is disabled", async () => {
   const { a, b } = await keyedMembers();
   const grpc = connect(a.etcd);
@@ -56,7 +70,7 @@ it("etcd's authentication closes the own port of every member, and its open watc
   for (const { url } of [a, b]) {
     for (const method of ["GET", "PUT", "DELETE"])
       expect(await answerOf(`${url}/v1/kv/a/1`, { method })).toMatch(NEEDS_LOGIN);
-    expect(await answerOf(`${url}/v1/status`)).toMatch(WAYS_IN);
+    expect(await answerOf(`${url}/v1/status`, { headers: { via: "proxy" } })).toMatch(NEEDS_LOGIN);
   }
   await using owner = new SynodClient({ endpoints: [b.url], credentials: { key: KEY } });
   expect(await owner.get("a/1")).toMatchObject({ value: "private" });

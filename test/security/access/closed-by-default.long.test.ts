@@ -9,7 +9,7 @@ import { Program, Scratch } from "../../harness/program.ts";
 import { hasNetworks, inNetwork } from "../../support/own-network.ts";
 
 const CALLER = join(import.meta.dirname, "anonymous-caller.ts");
-const [MEMBER, STRANGER] = ["10.0.0.1", "10.0.0.2"];
+const [MEMBER, REMOTE] = ["10.0.0.1", "10.0.0.2"];
 const PLACE = "--name a --address 127.0.0.1:7400";
 const BY_KEY = "--key-dir key --endpoint 127.0.0.1:7400";
 
@@ -40,7 +40,7 @@ type Origin = keyof typeof TABLE;
 const scratch = new Scratch();
 const running = new Set<Program>();
 let directory = "";
-let machines: Record<"member" | "stranger", Program>;
+let machines: Record<"member" | "other", Program>;
 
 function spawn(command: readonly string[], on = machines.member): Program {
   return new Program(["nsenter", "--net", `--target=${on.child.pid}`, ...command], { no_proxy: "*" }, directory);
@@ -144,28 +144,24 @@ async function expectServed(served: Served, etcdHasUsers = false): Promise<void>
     const [own, etcd] = [isServed, isServed && !etcdHasUsers].map((each) => (each ? "served" : "refused"));
     return { http: own, webSocket: own, gateway: etcd, grpc: etcd, probes: "served" };
   };
-  const [loopback, ownAddress, stranger] = await Promise.all([
-    ask("127.0.0.1"),
-    ask(MEMBER),
-    ask(MEMBER, machines.stranger),
-  ]);
-  expect({ loopback, ownAddress, stranger }).toEqual({
+  const [loopback, ownAddress, other] = await Promise.all([ask("127.0.0.1"), ask(MEMBER), ask(MEMBER, machines.other)]);
+  expect({ loopback, ownAddress, other }).toEqual({
     loopback: ports(served !== "nobody"),
     ownAddress: ports(served !== "nobody"),
-    stranger: ports(served === "everybody"),
+    other: ports(served === "everybody"),
   });
 }
 
 describe.runIf(hasNetworks() && findTool("etcdctl") !== null)("anonymous callers (needs root and etcdctl)", () => {
   beforeAll(async () => {
     directory = scratch.directory();
-    const [member, stranger] = [0, 1].map(() => new Program(inNetwork("echo up", ["cat"]))) as [Program, Program];
-    machines = { member, stranger };
-    scratch.onClean(async () => [member, stranger].map(({ child }) => child.kill()));
-    await Promise.all([member.says(/up/), stranger.says(/up/)]);
-    await run(`ip link add wire type veth peer name wire netns ${stranger.child.pid}`.split(" "));
+    const [member, other] = [0, 1].map(() => new Program(inNetwork("echo up", ["cat"]))) as [Program, Program];
+    machines = { member, other };
+    scratch.onClean(async () => [member, other].map(({ child }) => child.kill()));
+    await Promise.all([member.says(/up/), other.says(/up/)]);
+    await run(`ip link add wire type veth peer name wire netns ${other.child.pid}`.split(" "));
     await run(["sh", "-c", `ip address add ${MEMBER}/24 dev wire && ip link set wire up`]);
-    await run(["sh", "-c", `ip address add ${STRANGER}/24 dev wire && ip link set wire up`], stranger);
+    await run(["sh", "-c", `ip address add ${REMOTE}/24 dev wire && ip link set wire up`], other);
     await prepare();
   });
   afterEach(stopAll);
@@ -186,8 +182,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl") !== null)("anonymous callers
 
   it("a user logs in from another machine, but cannot use the port once authentication is disabled", async () => {
     await startRow("import with users", "access.json and tls.pem");
-    const remote = (words: string) =>
-      spawn(`etcdctl --endpoints ${MEMBER}:2379 ${words}`.split(" "), machines.stranger);
+    const remote = (words: string) => spawn(`etcdctl --endpoints ${MEMBER}:2379 ${words}`.split(" "), machines.other);
     const watch = remote("--user root:root watch secret --rev 1");
     await watch.says(/served/);
     await etcdctl("--user root:root auth disable");
@@ -210,7 +205,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl") !== null)("anonymous callers
       copy(origin, `etcd-${origin}`);
       running.add(spawn([...SYNOD, ...`etcd --name a --data-dir etcd-${origin} ${urls}`.split(" ")]));
       await untilReady("2379/health");
-      const found = JSON.parse(await run([process.execPath, CALLER, MEMBER], machines.stranger));
+      const found = JSON.parse(await run([process.execPath, CALLER, MEMBER], machines.other));
       expect(found).toMatchObject({ gateway: outcome, grpc: outcome });
       await stopAll();
     }

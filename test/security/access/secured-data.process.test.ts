@@ -1,10 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { fetchWith, readBody } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { freePorts } from "../../harness/free-ports.ts";
-import { synod } from "../../harness/process/separate-members.ts";
+import { SYNOD, synod } from "../../harness/process/separate-members.ts";
+import { Program } from "../../harness/program.ts";
 import { ACCESS, FILES, KEY, keys, secret, SecureCluster } from "./secure-cluster.ts";
 
 async function oneMember(files: Readonly<Record<string, string>>) {
@@ -66,6 +67,8 @@ it("a running member remembers its last rules, says what it lacks, and is opened
   expect(await anonymous()).toContain("revision");
   expect(await problems()).toEqual([]);
   expect(await (await fetch(`${cluster.url}/metrics`)).text()).toMatch(/^synod_plain_requests_total 0$/m);
+  await cluster.setAccess({ clients: "Accept", rules: [] });
+  expect(await backedUpRules()).toBeUndefined();
   await restartWithout("access.json");
   expect(await anonymous()).toContain("revision");
   expect(await backedUpRules()).toBeUndefined();
@@ -101,9 +104,41 @@ it("a member that never had the cluster's rules gives no backup and no log witho
   expect(await synod(["member", "add", b.address, "--key-dir", onlyKey, "--endpoint", cluster.url])).toMatchObject({
     code: 0,
   });
-  const refusal = /SYNOD_ERR_FORBIDDEN.*would lack the access rules.*file of a/;
+  const refusal = /SYNOD_ERR_FORBIDDEN.*would lack the access rules/;
   expect(await backedUpRules(b.url)).toMatch(refusal);
   const log = await fetchWith({ keys })(`${b.url}/v1/log`, {});
   expect(String(await readBody(log))).toMatch(refusal);
   expect(await backedUpRules()).toEqual(ACCESS.rules);
+});
+
+it("a closed member without rules gives backups only while the cluster has no archive", async () => {
+  const { cluster, record, restartWithout, backedUpRules } = await oneMember(FILES);
+  await writeFile(record, "");
+  await restartWithout("access.json");
+  expect(await backedUpRules()).toEqual([]);
+  const report = { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"archive"}' };
+  expect((await fetchWith({ keys })(`${cluster.url}/v1/archive`, report)).status).toBe(200);
+  expect(await backedUpRules()).toContain("would lack the access rules");
+});
+
+it("an archiver leaves a member that was left out when the cluster was secured, and keeps the rules", async () => {
+  const { cluster, backedUpRules } = await oneMember({});
+  const { members, keyDir } = cluster;
+  const onlyKey = join(members.directory, "only-key");
+  await cp(keyDir, onlyKey, { recursive: true });
+  const b = await members.add("b", ["--key-dir", onlyKey]);
+  expect(await synod(["member", "add", b.address, "--key-dir", keyDir, "--endpoint", cluster.url])).toMatchObject({
+    code: 0,
+  });
+  await cluster.write("access.json", JSON.stringify(ACCESS));
+  await expect.poll(() => backedUpRules()).toEqual(ACCESS.rules);
+
+  const flags = ["--key-dir", keyDir, "--endpoint", `${b.url},${cluster.url}`];
+  const archiver = new Program([...SYNOD, "backup", "run", "archive", ...flags], {}, members.directory);
+  onTestFinished(() => void archiver.child.kill("SIGKILL"));
+  await archiver.says(/Saved and checked/);
+  const restore = `backup restore archive --data d --name d --address d:1 --key-dir ${onlyKey}`;
+  expect(await backedUpRules(b.url)).toContain("would lack the access rules");
+  expect(await synod(restore.split(" "), {}, members.directory)).toMatchObject({ code: 0 });
+  expect(JSON.parse(readFileSync(join(onlyKey, "access.json"), "utf8")).rules).toEqual(ACCESS.rules);
 });

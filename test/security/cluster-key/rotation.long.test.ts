@@ -53,7 +53,8 @@ it.each(["with previous, as in the guide", "in one step"])(
 
     await replace("c");
     await expect.poll(async () => (await statuses())[2]?.keys[0]).toBe(fingerprint(parseKey(NEW_KEY, "")));
-    await rm(join(keyDirOf("c"), "previous"), { force: true });
+    // To empty the file removes its key too.
+    await writeFile(join(keyDirOf("c"), "previous"), "");
     await expect.poll(accepted, MINUTE).toEqual([1, 1, 1]);
     expect(String(await readBody(oldStream))).toContain("SYNOD_ERR_STOPPING");
     for (const url of members.urls)

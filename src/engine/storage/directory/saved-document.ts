@@ -10,25 +10,28 @@ import { readChecksummed, replaceChecksummed } from "./checksummed-json.ts";
  */
 export class SavedDocument<T extends object> {
   /** Null if there is no such document. */
-  value: T | null = null;
+  value: T | null;
   /** Why `value` is not on the disk. Call `save` to try again. */
   problem: string | null = null;
   readonly #fileSystem: FileSystem;
   readonly #path: string;
-  #saved: T | null = null;
+  #saved: T | null;
   #writing = Promise.resolve();
 
-  constructor(fileSystem: FileSystem, path: string) {
+  private constructor(fileSystem: FileSystem, path: string, value: T | null) {
     this.#fileSystem = fileSystem;
     this.#path = path;
+    this.value = this.#saved = value;
   }
 
-  /** Reads the document. If it exists but cannot be read, `fallback` takes its place. */
-  async load(check: Check<T>, fallback: T): Promise<this> {
-    this.value = this.#saved = await readChecksummed(this.#fileSystem, this.#path)
-      .then((document) => document && check(document, ""))
-      .catch(() => fallback);
-    return this;
+  /** Reads the document. One that exists but cannot be read has no fields, so all of them must be optional. */
+  static async load<T extends object>(
+    fileSystem: FileSystem,
+    path: string,
+    check: Check<T>,
+  ): Promise<SavedDocument<T>> {
+    const read = readChecksummed(fileSystem, path).then((document) => document && check(document, ""));
+    return new SavedDocument(fileSystem, path, await read.catch(() => check({}, "")));
   }
 
   /** Replaces the document. Null deletes it. */
