@@ -31,7 +31,7 @@ export interface NewClient {
   readonly rules: readonly AccessRule[];
 }
 
-/** What became of a new token. `ca` is null if the credentials lack it, because another CA has issued `tls.pem`. */
+/** The outcome of adding a token. `ca` is null if the credentials lack it, because another CA has issued `tls.pem`. */
 export interface Added extends Pick<AccessFile, "clients"> {
   readonly ca: CertifiedKey | null;
 }

@@ -6,7 +6,9 @@ import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
  */
 const [, , host = "127.0.0.1"] = process.argv;
 await SeparateMembers.use(async (members) => {
-  const nodes = await Promise.all(["a", "b"].map((name) => members.launch(name, "[::]:0")));
+  const nodes = await Promise.all(
+    ["a", "b"].map((name) => members.launch(name, "[::]:0", { nodeOptions: ["--without-key"] })),
+  );
   const [first = "", second = ""] = nodes.map(({ url }) => `http://${host}:${new URL(url).port}`);
   await members.bootstrap(null, [first, second]);
   const written = await synod(["kv", "put", "greeting", "hello", "--endpoint", first]);

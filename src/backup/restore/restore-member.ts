@@ -8,7 +8,7 @@ import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";
 import { hasOptions } from "../archive/choose-point.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
-import { writeSecret } from "../../security/key-setup.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { ACCESS_FILE } from "../../security/access/access-file.ts";
 import { STORE } from "../../store/store-state.ts";
 import { requireFreeDirectory } from "./empty-directory.ts";
@@ -56,8 +56,8 @@ export async function installRules(keyDir: string | undefined, rules: readonly u
     return `The backup has access rules, so the member admits only the cluster key until \`synod node\` finds an ${ACCESS_FILE} in its --key-dir.`;
   const file = join(keyDir, ACCESS_FILE);
   if (existsSync(file)) return `The rules in ${file} replace those of the backup.`;
-  const text = `${JSON.stringify({ clients: "Require", rules }, null, 2)}\n`;
-  await writing(file, () => writeSecret(file, text));
+  const bytes = Buffer.from(`${JSON.stringify({ clients: "Require", rules }, null, 2)}\n`);
+  await writing(file, () => replaceFile(new NodeFileSystem(), file, (handle) => handle.write(bytes, 0)));
   return `Wrote the backup's access rules to ${file}. Add tokens with \`synod secure add-token\`, and give every member this file.`;
 }
 

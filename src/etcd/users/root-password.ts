@@ -21,7 +21,7 @@ const MAX_FILE_BYTES = 1_024;
 const STALE =
   "The cluster has another root password than this member's settings, and keeps it. Give this member the cluster's, or give all running members a new one.";
 
-/** What a member remembers across restarts. It is empty if the member cannot tell whether its password is old. */
+/** The content of `root-password.json`. It is empty if the member cannot tell whether its password is old. */
 interface Applied {
   /** The hash of the password that this member last applied. */
   readonly own?: string;
@@ -102,8 +102,8 @@ export class RootPassword {
   }
 
   /**
-   * True until the configured root password, or a newer one, is in force. Nobody has access meanwhile, so an old root
-   * password from a restored backup never works.
+   * True until the configured root password, or the cluster's in its place, is in force. Nobody has access meanwhile,
+   * so the member that brings restored data never accepts the backup's root password.
    */
   get isPending(): boolean {
     return !this.#isInForce || !this.#member.auth.users.enabled;

@@ -96,7 +96,7 @@ const rule: Check<AccessRule> = (value, path) => {
 
 export const readRules = listOf(rule);
 
-/** What a data directory remembers about secured data. `rules` is absent if the member never had any. */
+/** The record in a data directory that its data is secured. `rules` is absent if the member never had any. */
 export interface Secured {
   readonly rules?: readonly AccessRule[];
 }

@@ -59,7 +59,7 @@ export class SecurityFiles {
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
   #record: SecuredRecord | null = null;
-  /** What the data directory remembered when the member started. */
+  /** The value of that record when the member started. */
   #remembered: Secured | null = null;
 
   private constructor(directory: string | undefined, secure: boolean) {
@@ -145,8 +145,9 @@ export class SecurityFiles {
     for (const file of [this.#ca, this.#tls, this.#access]) {
       if (await file.refresh(this.#directory)) for (const listener of this.#listeners) listener();
     }
-    // Only a file that protects the data stays in force when it is deleted.
-    if (this.#access.isMissing && this.access?.clients === "Accept") {
+    // Only a file that protects the data stays in force when it is deleted. Even `Accept` limits client certificates.
+    const { clients, rules = [] } = this.access ?? {};
+    if (this.#access.isMissing && clients === "Accept" && !rules.some((rule) => "commonName" in rule)) {
       this.#access.forget();
       this.#remembered = null;
       for (const listener of this.#listeners) listener();

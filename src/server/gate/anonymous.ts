@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { ACCEPT_ALL, ACCESS_FILE } from "../../security/access/access-file.ts";
 
-/** What the gate needs to know about etcd's authentication, which also closes synod's own API to anonymous clients. */
+/** The state of etcd's authentication, which also closes synod's own API to anonymous clients. */
 export interface EtcdLogins {
   readonly areRequired: boolean;
   /** Resolves once the member's state is recent enough to tell. Null if it already is. */

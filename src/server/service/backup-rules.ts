@@ -31,10 +31,9 @@ export class BackupRules {
     const ask = ({ address }: PeerStatus) =>
       fetchStatus(`http://${address}`, QUESTION_MS, { fetch: this.#parts.fetch });
     const statuses = await Promise.all(peers.filter(({ link }) => link === "up").map(ask));
-    const secured = statuses.filter((status) => status?.security.clients === "Require");
-    const wouldLoseRules =
-      rules === undefined ? secured.length > 0 : hasArchive || secured.some((status) => status?.security.access);
-    if (!wouldLoseRules) return rules === undefined ? undefined : [];
+    const peerHasRules = statuses.some((status) => status?.security.clients === "Require" && status.security.access);
+    if (!peerHasRules && rules === undefined) return undefined;
+    if (!peerHasRules && !hasArchive) return [];
     this.#refusedAtMs = performance.now();
     throw new SynodError("SYNOD_ERR_FORBIDDEN", LACKS_RULES);
   }

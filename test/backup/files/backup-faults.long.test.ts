@@ -78,7 +78,11 @@ it("restores neither the data without its access rules, nor the rules onto exist
   const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-dir"];
   expect((await synod([...restore, join(key, "missing")])).code).toBe(1);
   expect(existsSync(data)).toBe(false);
-  expect(await synod([...restore, key])).toEqual({ code: 0, output: expect.stringContaining("a:1 --secure") });
+  expect(await synod([...restore, key])).toEqual({
+    code: 0,
+    output: expect.stringContaining("Wrote the backup's access rules"),
+  });
+  expect(readdirSync(data)).toContain("secured.json");
   expect((await synod([...restore, otherKey])).output).toMatch(/^SYNOD_ERR_ALREADY_BOOTSTRAPPED/);
   expect([readdirSync(key), readdirSync(otherKey)]).toEqual([["access.json"], []]);
 });

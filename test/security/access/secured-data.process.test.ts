@@ -142,3 +142,20 @@ it("an archiver leaves a member that was left out when the cluster was secured, 
   expect(await synod(restore.split(" "), {}, members.directory)).toMatchObject({ code: 0 });
   expect(JSON.parse(readFileSync(join(onlyKey, "access.json"), "utf8")).rules).toEqual(ACCESS.rules);
 });
+
+it("a closed member without rules does not stop the backups of an open cluster", async () => {
+  const { cluster, backedUpRules } = await oneMember({});
+  const b = await cluster.members.add("b", ["--key-dir", cluster.keyDir, "--secure"]);
+  expect(
+    await synod(["member", "add", b.address, "--key-dir", cluster.keyDir, "--endpoint", cluster.url]),
+  ).toMatchObject({ code: 0 });
+  expect(await backedUpRules()).toBeUndefined();
+});
+
+it("a deleted Accept stays in force if it limits client certificates", async () => {
+  const { cluster, problems } = await oneMember(FILES);
+  await cluster.setAccess({ clients: "Accept", rules: [{ commonName: "app", prefix: "app/", may: "read" }] });
+  await rm(join(cluster.keyDir, "access.json"));
+  await expect.poll(problems).toEqual(["access.json is missing."]);
+  expect((await cluster.admin().status()).security.clients).toBe("Accept");
+});
