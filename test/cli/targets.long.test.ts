@@ -99,7 +99,8 @@ const OTHERS =
   `kv get, kv put, kv list, kv txn, kv export, kv history, watch, lock, elect, locks, register, lease grant,
   lease renew, lease list, usage, status, check, chaos, dev list, dev add, dev stop, dev kill, dev pause, dev resume,
   dev start, completion, node, etcd, member list, member add, member promote, member move, member transfer-leadership,
-  backup save, backup run, backup forget, backup job, fork clear, controller, view`.split(/,\s+/);
+  backup save, backup run, backup forget, backup job, fork clear, controller, view, secure init,
+  secure add-token, secure renew`.split(/,\s+/);
 
 const leaves = commandsBelow(buildProgram()).filter(({ commands }) => commands.length === 0);
 const nameOf = (command: Command): string =>

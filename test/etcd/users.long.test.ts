@@ -8,7 +8,7 @@ import { Job } from "../../src/net/scheduler/job.ts";
 import { TaskQueue } from "../../src/net/scheduler/task-queue.ts";
 import { ACCESS, ca, FILES, SecureCluster } from "../security/access/secure-cluster.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
-import { get, metric, put } from "../harness/process/http.ts";
+import { get, metric } from "../harness/process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import type { GrpcClient, OpenCall, Reply } from "../harness/etcd/grpc-client.ts";
 import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./logins/users.ts";
@@ -68,7 +68,7 @@ test("no write without a user gets in after authentication is enabled", () =>
     const { revision } = await cluster.status("n1");
     expect(await Promise.all(writers)).toEqual([NO_USER, NO_USER, NO_USER]);
     expect(revision).toBe(1 + acknowledged);
-    expect((await get(cluster.node("n1").url, "b")).status).toBe(200);
+    expect((await get(cluster.node("n1").url, "b")).status).toBe(401);
   }));
 
 test("users and tokens reach a new member in a snapshot, and survive a restart of all members", () =>
@@ -76,8 +76,9 @@ test("users and tokens reach a new member in a snapshot, and survive a restart o
     await protect(connect(url));
     const alice = await logIn(connect(url), "alice");
     const { applied } = await cluster.status("n1");
+    const writer = connect(url);
     await until("a snapshot has replaced the log with the users", async () => {
-      await put(cluster.node("n1").url, "filler", "x".repeat(50_000));
+      await writer.call("KV/Put", { ...OWN, value: Buffer.alloc(50_000) }, alice);
       const slot = await metric(url ?? "", "synod_snapshot_slot");
       return slot > applied + 2 ? null : `snapshot at slot ${slot}`;
     });
@@ -85,7 +86,7 @@ test("users and tokens reach a new member in a snapshot, and survive a restart o
     for (const name of cluster.names) await cluster.kill(name);
     for (const name of cluster.names) await cluster.start(name);
     for (const name of cluster.names) {
-      await cluster.untilServing(name);
+      await expect.poll(async () => (await cluster.status(name)).health.ready).toBe(true);
       const client = connect(cluster.node(name).etcd);
       await client.call("KV/Put", OWN, alice);
       await expect(client.call("KV/Range", FOREIGN, alice)).rejects.toThrow(DENIED);

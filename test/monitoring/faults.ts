@@ -90,6 +90,7 @@ const LOW_MEMORY = on(ALL, { synod_history_bytes: 0 });
 export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Series[]>>>> = {
   "": {
     "nothing happens": [],
+    "members without a certificate are open on purpose": [on(ALL, { synod_plain_requests_total: grows(5) })],
     "a pod restarts": [on("ab", { 'synod_peer_link_up{peer="c"}': "0x3 1x90" })],
     "an election meets a scrape": [on(ALL, { synod_ready: "0 1x90" })],
     "the cluster is stopped": [gone(ALL), condition("Quorate", "False", "Stopped")],
@@ -185,7 +186,11 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
       condition("Secure", "False", "CredentialsUnusable"),
     ],
   },
-  PlainClients: { "clients use no TLS": [on(ALL, { synod_plain_requests_total: grows(5) })] },
+  PlainClients: {
+    "clients use no TLS": [
+      on(ALL, { synod_plain_requests_total: grows(5), synod_certificate_expiry_timestamp_seconds: 1e9 }),
+    ],
+  },
   ConditionUnhealthy: {
     "a further member finds no node": [ONE_SHORT, degraded("PodFailing")],
     "a change does not finish": [PROGRESS],

@@ -44,10 +44,10 @@ export interface AccessControl {
   /** The certificate for clients, or null. The object is replaced whenever the certificate changes. */
   readonly certificate: CertifiedKey | null;
   /**
-   * Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. `isPeerRoute` says
-   * that members call this route on each other, and that it shows no stored data.
+   * Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. `runsCluster` marks
+   * a request that shows no stored data, and that peers or a local administrator need to keep the cluster running.
    */
-  admit(request: IncomingMessage, isPeerRoute?: boolean): AdmittedClient | Promise<AdmittedClient>;
+  admit(request: IncomingMessage, runsCluster?: boolean): AdmittedClient | Promise<AdmittedClient>;
   /**
    * Verifies the client's proof of the cluster key and returns the member's own proof. Throws a `SynodError` if the
    * client's proof is invalid.

@@ -98,7 +98,7 @@ export class Gate implements AccessControl {
     for (const { principal } of this.#host.connected) if (principal.kind === "anonymous") this.#countPlain();
   }
 
-  admit(request: IncomingMessage, isPeerRoute = false): AdmittedClient | Promise<AdmittedClient> {
+  admit(request: IncomingMessage, runsCluster = false): AdmittedClient | Promise<AdmittedClient> {
     const { socket } = request;
     const { authorization } = request.headers;
     const address = remoteAddressOf(socket);
@@ -107,8 +107,8 @@ export class Gate implements AccessControl {
     const encrypted = socket instanceof TLSSocket;
     if (!encrypted || authorization === undefined || this.clients === "Open" || this.files.whyClosed !== null) {
       this.#admitAnonymous(encrypted, address);
-      // Members without a key are anonymous to each other, so etcd's authentication must not close their routes.
-      const client = this.#clientOf(isPeerRoute && this.#keys === null ? ANONYMOUS : ANONYMOUS_ON_OWN_PORT, address);
+      // Without a key, peers and administrators are anonymous too, so etcd's authentication must not lock them out.
+      const client = this.#clientOf(runsCluster && this.#keys === null ? ANONYMOUS : ANONYMOUS_ON_OWN_PORT, address);
       if (this.isTooRemote(request)) this.#refuse(new SynodError("SYNOD_ERR_UNAUTHENTICATED", ONLY_LOCAL), address);
       return client;
     }
@@ -207,9 +207,8 @@ export class Gate implements AccessControl {
     throw error;
   }
 
-  /** Counts a client that has yet to switch to TLS and a token. Without a certificate, no client is expected to. */
   #countPlain(): void {
-    if (this.clients === "Accept" && this.certificate !== null) this.#host.audit.servedPlain(this.#nowMs());
+    if (this.clients === "Accept") this.#host.audit.servedPlain(this.#nowMs());
   }
 
   #loadPolicy(): Policy {

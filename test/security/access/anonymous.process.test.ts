@@ -101,7 +101,7 @@ it("a member that was down when authentication was enabled serves no anonymous r
   expect((await grpc.call("KV/Range", OWN, root)).kvs[0].value).toBe("private");
 });
 
-it("etcd's authentication wins over --without-key, but members can still ask each other for their status", () =>
+it("etcd's authentication wins over --without-key, but members can still be added from a member's machine", () =>
   SeparateMembers.use(async (members) => {
     const a = await members.addWithEtcd("a", ["--without-key"]);
     await members.bootstrap();
@@ -109,7 +109,9 @@ it("etcd's authentication wins over --without-key, but members can still ask eac
     await protect(connect(a.etcd));
     for (const path of ["kv/a", "backup", "log", "watches"])
       expect(await answerOf(`${a.url}/v1/${path}`)).toMatch(NEEDS_LOGIN);
-    expect((await synod(["member", "add", "127.0.0.1:1", "--endpoint", a.url])).output).toMatch(NEEDS_LOGIN);
+    expect(await answerOf(`${a.url}/v1/members`, { method: "POST", headers: { via: "proxy" } })).toMatch(NEEDS_LOGIN);
+    const b = await members.add("b", ["--without-key"]);
+    expect(await synod(["member", "add", b.address, "--endpoint", a.url])).toMatchObject({ code: 0 });
     expect(await a.status()).toMatchObject({ name: "a" });
   }));
 

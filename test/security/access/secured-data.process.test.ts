@@ -66,7 +66,6 @@ it("a running member remembers its last rules, says what it lacks, and is opened
   await restartWithout("tls.pem");
   expect(await anonymous()).toContain("revision");
   expect(await problems()).toEqual([]);
-  expect(await (await fetch(`${cluster.url}/metrics`)).text()).toMatch(/^synod_plain_requests_total 0$/m);
   await cluster.setAccess({ clients: "Accept", rules: [] });
   expect(await backedUpRules()).toBeUndefined();
   await restartWithout("access.json");

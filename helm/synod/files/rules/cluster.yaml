@@ -202,7 +202,11 @@ groups:
           summary: "The certificate of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} was not renewed"
           description: When it expires, clients cannot open new connections.
       - alert: SynodPlainClients
-        expr: sum by (namespace, app_kubernetes_io_instance) (rate(synod_plain_requests_total[15m])) > 0
+        # A member without a certificate is open on purpose.
+        expr: |
+          sum by (namespace, app_kubernetes_io_instance) (
+            rate(synod_plain_requests_total[15m]) unless synod_certificate_expiry_timestamp_seconds == 0
+          ) > 0
         for: 60m
         labels:
           severity: warning
