@@ -123,7 +123,7 @@ class Member {
   /** The number of warnings about security files. */
   get warnings(): number {
     const own = logged.filter((line) => line.includes(`"memberName":"${this.name}"`));
-    return own.filter((line) => /"level":40.*(key directory|TLS files)/.test(line)).length;
+    return own.filter((line) => /"level":40.*(security file|key directory|TLS files)/.test(line)).length;
   }
 
   /** The callers that the member serves. */
