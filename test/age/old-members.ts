@@ -1,5 +1,8 @@
+import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/index.ts";
+import { ACCEPT_ALL, ACCESS_FILE } from "../../src/security/access/access-file.ts";
+import { ensureKey, writeSecret } from "../../src/security/key-setup.ts";
 import { type AgePlan, LIMIT_MIB, NAMES, type OldCluster, writeOldCluster } from "../harness/age/old-cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { STEP_TIMEOUT_MS, untilServing } from "../harness/process/cluster.ts";
@@ -32,17 +35,25 @@ export async function expectRestart(old: OldMembers): Promise<number> {
   const { members, ports } = old;
   for (const name of NAMES.slice(1)) await killDuringStart(name, members.dataDir(name));
   const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const flags = old.acknowledged.loginToken === undefined ? [] : await acceptAnonymous(join(members.directory, "key"));
   // The TTL of the lock runs once there is a quorum, so the check does not wait for the third member.
-  await members.start(NAMES.slice(0, 1), { ports, flags: ["--etcd-listen", etcd] });
-  await members.start(NAMES.slice(1, 2), { ports: ports.slice(1) });
+  await members.start(NAMES.slice(0, 1), { ports, flags: [...flags, "--etcd-listen", etcd] });
+  await members.start(NAMES.slice(1, 2), { ports: ports.slice(1), flags });
   await expectAcknowledged(old, etcd);
-  await members.start(NAMES.slice(2), { ports: ports.slice(2) });
+  await members.start(NAMES.slice(2), { ports: ports.slice(2), flags });
   await Promise.all(members.list().map(untilServing));
   const peakMib = Math.max(...NAMES.map((name) => members.peakMibOf(name)));
   const hours = (old.logTimeMs / 3_600_000).toFixed(1);
   process.stdout.write(`a restart after ${hours} hours and ${old.slot} slots took ${Math.round(peakMib)} MiB\n`);
   expect(peakMib).toBeLessThan(LIMIT_MIB);
   return peakMib;
+}
+
+/** Returns flags that keep synod's own port open, which etcd's authentication would close to anonymous clients. */
+async function acceptAnonymous(keyDir: string): Promise<string[]> {
+  await ensureKey(keyDir);
+  await writeSecret(join(keyDir, ACCESS_FILE), ACCEPT_ALL);
+  return ["--key-dir", keyDir];
 }
 
 async function killDuringStart(name: string, data: string): Promise<void> {
