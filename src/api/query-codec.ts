@@ -9,17 +9,21 @@ import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } fr
  *     query    kind u8, then by kind:
  *       range    as src/store/record-codec.ts encodes it
  *       lease    id i64, keys u8
- *       leases   nothing
+ *       leases   nothing; or, as kind 4, the id i64 after which the list goes on
+ *       ttls     keys u32, key bytes each
  *     result   kind u8, then by kind:
  *       range    as src/store/record-codec.ts encodes it
  *       lease    revision u53, found u8, status if found, more u8, keys u32, key bytes each
  *       leases   revision u53, more u8, count u32, status each
+ *       ttls     revision u53, count u32, then for each: found u8, remaining u53 if found
  *     status   id i64, ttl u53, remaining u53, both in milliseconds
  */
 
 const RANGE = 1;
 const LEASE = 2;
 const LEASES = 3;
+const LATER_LEASES = 4;
+const TTLS = 5;
 const STATUS_BYTES = 24;
 
 export function writeQuery(writer: ByteWriter, query: Query): void {
@@ -32,7 +36,10 @@ export function writeQuery(writer: ByteWriter, query: Query): void {
         .i64(query.id)
         .u8(query.keys ? 1 : 0);
     case "leases":
-      return void writer.u8(LEASES);
+      return void (query.after === undefined ? writer.u8(LEASES) : writer.u8(LATER_LEASES).i64(query.after));
+    case "ttls":
+      writer.u8(TTLS).u32(query.keys.length);
+      for (const key of query.keys) writer.bytes(key);
   }
 }
 
@@ -46,6 +53,10 @@ export function readQuery(reader: ByteReader): Query {
       return { type: "lease", id: reader.i64(), keys: reader.boolean() };
     case LEASES:
       return { type: "leases" };
+    case LATER_LEASES:
+      return { type: "leases", after: reader.i64() };
+    case TTLS:
+      return { type: "ttls", keys: reader.list(4, () => reader.bytes()) };
     default:
       throw new DecodeError(`unknown query ${kind}`);
   }
@@ -72,6 +83,9 @@ export function writeQueryResult(writer: ByteWriter, result: QueryResult): void 
         .u32(result.leases.length);
       for (const lease of result.leases) writeLeaseStatus(writer, lease);
       return;
+    case "ttls":
+      writer.u8(TTLS).u53(result.revision).u32(result.remainingMs.length);
+      for (const ms of result.remainingMs) void (ms === null ? writer.u8(0) : writer.u8(1).u53(ms));
   }
 }
 
@@ -91,6 +105,10 @@ export function readQueryResult(reader: ByteReader): QueryResult {
       const revision = reader.u53();
       const more = reader.boolean();
       return { type: "leases", revision, more, leases: reader.list(STATUS_BYTES, () => readLeaseStatus(reader)) };
+    }
+    case TTLS: {
+      const revision = reader.u53();
+      return { type: "ttls", revision, remainingMs: reader.list(1, () => (reader.boolean() ? reader.u53() : null)) };
     }
     default:
       throw new DecodeError(`unknown result of a query: ${kind}`);

@@ -17,6 +17,7 @@ import type { MemberId } from "../paxos/ids.ts";
 import type { Job } from "../net/scheduler/job.ts";
 import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
+import type { Transaction } from "../store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
 import type { Membership } from "../engine/cluster/membership-interface.ts";
 import type { Archiving } from "./archiving.ts";
@@ -101,6 +102,12 @@ export interface Service {
    * queue.
    */
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void;
+
+  /**
+   * Lets queries with `readsHeld` read what a transaction will see, until the returned function is called. Call it
+   * before the write, because a compaction can share its slot.
+   */
+  holdHistory(transaction: Transaction): () => void;
 
   /**
    * Begins a watch. Throws a `SynodError` if this member cannot serve it, and `SYNOD_ERR_COMPACTED` if the history does

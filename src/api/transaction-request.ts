@@ -17,7 +17,7 @@ import {
   wrong,
 } from "../base/input/checks.ts";
 import { objectSchema, reference, type Schema } from "../base/input/schema.ts";
-import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../store/key-range.ts";
+import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd, type KeyRange, oneKey } from "../store/key-range.ts";
 import { NO_LEASE } from "../store/records.ts";
 import { checkTotals } from "../store/transactions/check.ts";
 import type { Compare, Operation, Transaction } from "../store/transactions/transaction.ts";
@@ -95,6 +95,8 @@ export interface Notation {
   /** The value of a put, and the value in a condition. Default: `bytes`. */
   readonly value?: Check<Uint8Array>;
   readonly operand?: Check<Uint8Array>;
+  /** Whether a delete of a range leaves the keys of locks and scheduled jobs. */
+  readonly sparesOwnKeys?: true;
 }
 
 /** A validated transaction and its lock guard. `guardTransaction` combines them into one transaction. */
@@ -222,6 +224,7 @@ function stepChecks({
   bytes,
   lease,
   value: written = bytes,
+  sparesOwnKeys,
 }: Notation): Record<"put" | "delete" | "get" | "range", Check<Operation>> {
   const key = keyCheck(bytes);
   const rangeName = object(rangeFields(bytes));
@@ -252,7 +255,7 @@ function stepChecks({
       }),
     ),
     delete: mapped(remove, ({ delete: range, returnPrevious = false }) => {
-      return { type: "delete", ...range, returnPrevious };
+      return { type: "delete", ...range, returnPrevious, ...(sparesOwnKeys && !isOneKey(range) && { dataOnly: true }) };
     }),
     get: mapped(get, ({ get: key, revision = 0 }) => {
       return { type: "range", ...oneKey(key), revision, limit: 1 };

@@ -24,7 +24,6 @@ export function forkCommand(): Command {
         .description("print the keys in a data directory, as `synod kv export` does; changes nothing")
         .requiredOption("--data <dir>", "data directory of a member that is fenced or stopped")
         .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine")
-        .option("--leased", "also print the keys with a lease or a TTL; an import makes them permanent")
         .action(async (flags) => (await import("./kv/export-directory.ts")).exportDirectory(flags)),
     )
     .addCommand(

@@ -1,5 +1,4 @@
 import { Command, Option } from "commander";
-import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
@@ -31,13 +30,18 @@ export function kvCommand(): Command {
       .action(async (key, value, flags, command) => (await import("./kv/write.ts")).put(key, value, flags, command)),
     keyCommand("del")
       .description("delete a key, or all keys with a prefix")
-      .addOption(new Option("--prefix", "delete all keys that begin with <key>, at once").conflicts("prevRevision"))
+      .addOption(
+        new Option(
+          "--prefix",
+          "delete all keys that begin with <key>, at once; locks and scheduled jobs stay",
+        ).conflicts("prevRevision"),
+      )
       .action(async (key, flags, command) => (await import("./kv/write.ts")).del(key, flags, command)),
     readCommand("list")
       .description("list keys with their revisions and sizes, or with their values")
       .argument("[prefix]", "list only keys with this prefix", "")
       .option("--values", "print each key, a tab and its value")
-      .option("--limit <count>", "list at most this many keys", parsePositive, DEFAULT_RANGE_LIMIT)
+      .option("--limit <count>", "list at most this many keys", parsePositive)
       .action(async (text, flags) => (await import("./kv/read.ts")).list(text, flags)),
     writeCommand("txn")
       .description("run a transaction: check, change and read several keys at once")
@@ -45,11 +49,11 @@ export function kvCommand(): Command {
       .addHelpText("after", TRANSACTION_HELP)
       .action(async (file, flags) => (await import("./kv/transaction.ts")).txn(file, flags)),
     revisionCommand("export")
-      .description("print keys and values as of one moment, except for keys with a lease or a TTL")
+      .description("print keys and values as of one moment, with the remaining time of each TTL")
       .argument("[prefix]", "export only keys with this prefix", "")
       .action(async (text, flags) => (await import("./kv/export.ts")).exportKeys(text, flags)),
     guardedCommand("import")
-      .description("write the keys of an export; other keys stay, and it asks before it overwrites a value")
+      .description("write the keys of an export, except those on a granted lease; it asks before it overwrites a value")
       .argument("[file]", "a file from `synod kv export`; - stands for standard input", "-")
       .option("--limit <count>", "show this many of the keys that it overwrites", parsePositive, 10)
       .addOption(yesOption())

@@ -1,12 +1,15 @@
 import { Command } from "commander";
 import { count, printableJson } from "../base/text/printable.ts";
 import type { SynodClient } from "../client/client.ts";
-import { connect } from "./connect.ts";
+import { keyText } from "../client/values/key-text.ts";
+import { connect, connectRaw } from "./connect.ts";
+import { readNewQuery } from "./kv/calls.ts";
+import { writeOutput } from "./output.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
 import { toMs } from "../base/time/clock.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { formatTable } from "./table.ts";
+import { tableInParts } from "./table.ts";
 import { parseLease, parsePeriod } from "./value-parsers.ts";
 
 export function leaseCommand(): Command {
@@ -45,29 +48,30 @@ export function leaseCommand(): Command {
     withEndpoint(new Command("list"))
       .description("list the leases with their keys")
       .option("--json", "print one JSON document for each lease")
-      .action(({ endpoint, json }: EndpointFlags & { readonly json?: true }) =>
-        withClient(endpoint, (client) => list(client, json === true)),
-      ),
+      .action(list),
   );
   return lease;
 }
 
-async function list(client: SynodClient, json: boolean): Promise<string> {
-  const leases = [];
-  const listed = await client.leases();
-  if (listed.more) process.stderr.write(`There are more leases. These are the first ${listed.leases.length}.\n`);
-  for (const { id, ttlMs, remainingMs } of listed.leases) {
-    const { keys, more } = await client.lease(id, { keys: true, ownKeys: true });
-    leases.push({ id, ttlMs, remainingMs, keys, more });
+async function list({ endpoint, json }: EndpointFlags & { readonly json?: true }): Promise<void> {
+  await using client = connectRaw(endpoint);
+  const table = tableInParts(["LEASE", "TTL", "LEFT", "KEYS"]);
+  for (let page = await client.read({ type: "leases" }, {}); ;) {
+    const leases = [];
+    for (const { id, ttlMs, remainingMs } of page.leases) {
+      const { keys, more } = await client.read({ type: "lease", id, keys: true }, {});
+      leases.push({ id: leaseToText(id), ttlMs, remainingMs, keys: keys.map(keyText), more });
+    }
+    const rows = leases.map(({ id, ttlMs, remainingMs, keys, more }) => [
+      id,
+      String(ttlMs / 1_000),
+      (remainingMs / 1_000).toFixed(1),
+      keys.join(" ") + (more ? " (and more)" : ""),
+    ]);
+    const text = json ? leases.map((lease) => `${printableJson(lease)}\n`).join("") : table(rows);
+    if (!(await writeOutput(text)) || !page.more) return;
+    page = await readNewQuery(client, { type: "leases", after: page.leases.at(-1)?.id as LeaseId });
   }
-  if (json) return leases.map((lease) => `${printableJson(lease)}\n`).join("");
-  const rows = leases.map(({ id, ttlMs, remainingMs, keys, more }) => [
-    id,
-    String(ttlMs / 1_000),
-    (remainingMs / 1_000).toFixed(1),
-    keys.join(" ") + (more ? " (and more)" : ""),
-  ]);
-  return formatTable(["LEASE", "TTL", "LEFT", "KEYS"], rows);
 }
 
 /** Runs `work` with a client and prints the result. */

@@ -1,17 +1,24 @@
 import stringWidth from "string-width";
 import { printable } from "../base/text/printable.ts";
 
+type Row = readonly string[];
+
 /** Formats columns as wide as their longest cell, separated by two spaces. */
-export function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [head, ...rows].map((row) => row.map(printable));
-  const widths = head.map((_, column) =>
-    all.reduce((width, row) => Math.max(width, stringWidth(row[column] ?? "")), 0),
-  );
-  const lines = all.map((row) =>
-    row
-      .map((cell, column) => cell + " ".repeat(Math.max(0, (widths[column] ?? 0) - stringWidth(cell))))
-      .join("  ")
-      .trimEnd(),
-  );
-  return `${lines.join("\n")}\n`;
+export function formatTable(head: Row, rows: readonly Row[]): string {
+  return tableInParts(head)(rows);
+}
+
+/** Like `formatTable`, for rows that arrive in parts. The first part has the head, and later ones can widen a column. */
+export function tableInParts(head: Row): (rows: readonly Row[]) => string {
+  const unprinted = [head];
+  let widths = head.map(() => 0);
+  return (rows) => {
+    const all = [...unprinted.splice(0), ...rows].map((row) => row.map(printable));
+    widths = widths.map((least, column) =>
+      all.reduce((width, row) => Math.max(width, stringWidth(row[column] ?? "")), least),
+    );
+    const padded = (cell: string, column: number): string =>
+      cell + " ".repeat(Math.max(0, (widths[column] ?? 0) - stringWidth(cell)));
+    return all.map((row) => `${row.map(padded).join("  ").trimEnd()}\n`).join("");
+  };
 }

@@ -201,7 +201,8 @@ export class Client<Value = string> {
   /**
    * Replaces a value with the result of `change`, by compare-and-swap, so no concurrent write is lost. `change` gets
    * undefined if the key does not exist. It runs again if another write comes in between, so it should have no other
-   * effects. If it throws, nothing is written, and the call rejects with that error.
+   * effects. If it throws, nothing is written, and the call rejects with that error. Resolves with the value as `get`
+   * will return it.
    *
    * @example
    *   const { value } = await client.json<number>().update("visits", (count = 0) => count + 1);
@@ -210,7 +211,7 @@ export class Client<Value = string> {
    * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, after lasting conflicts or an outage. Nothing was
    *   changed.
    * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the format, or the new one the schema. Also if
-   *   writing the stored JSON back would change it: the schema drops a field, or an integer is too large for a number.
+   *   writing JSON would lose a field or a digit, or if the schema would change the value at each read.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */
@@ -306,8 +307,8 @@ export class Client<Value = string> {
   /**
    * Changes and reads several keys atomically, and at most once: the steps in `then` if all conditions in `if` hold,
    * those in `else` otherwise. A false condition is no error: `succeeded` says which branch ran. All changes share one
-   * revision. A JSON client cannot have conditions on values. All steps together return about 1 MiB. A result that was
-   * cut short has `more` set, even that of a `get`.
+   * revision. A JSON client cannot have conditions on values. The results have all that the steps read, so give a large
+   * `range` a `limit`.
    *
    * @example
    *   const { succeeded } = await client.transaction({
@@ -317,8 +318,8 @@ export class Client<Value = string> {
    *
    * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
-   * @throws `SYNOD_ERR_RESULT_LOST` if the transaction was executed, but its reads are lost. Do not repeat
-   * it.
+   * @throws `SYNOD_ERR_RESULT_LOST` if the transaction was executed, but what it read cannot be returned. Do not repeat
+   *   it: `details` has its `revision` and `succeeded`.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the `lease` of a put has ended. No step is executed.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.

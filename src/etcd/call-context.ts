@@ -5,11 +5,13 @@ import type { Consistency, Query, QueryResult, Service, WriteOutcome } from "../
 import type { Watch, WatchReader, WatchRequest } from "../store/watch-types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type Call, Code } from "../net/grpc/call.ts";
+import type { Account } from "../net/memory-accounting/accounting.ts";
 import { Job } from "../net/scheduler/job.ts";
 import { taskQueueOf } from "../net/scheduler/task-queue.ts";
 import type { COMMANDS } from "../store/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../store/commands.ts";
 import { refused, type Result } from "../store/results.ts";
+import type { Transaction } from "../store/transactions/transaction.ts";
 import { type EtcdPrincipal, withEtcdPrincipal } from "../store/etcd-users/etcd-principal.ts";
 import { AuthError } from "./users/auth-error.ts";
 import { CallAuth } from "./users/call-auth.ts";
@@ -52,6 +54,10 @@ export class CallContext {
   /** Passes a stream's later requests, such as lease renewals, through the gate too, which counts the anonymous ones. */
   admitRequest(): void {
     if (this.#requests++ > 0) this.#admit();
+  }
+
+  get account(): Account {
+    return this.call.account;
   }
 
   /** Aborted when the call is over. */
@@ -162,10 +168,10 @@ export class CallContext {
     this.#reservedBytes = 0;
   }
 
-  /** Holds the history from `revision` on, until `releaseHistory` or the end of the call. */
-  holdHistory(revision: number): void {
+  /** Holds the history that a transaction reads, until `releaseHistory` or the end of the call. */
+  holdHistory(transaction: Transaction): void {
     this.releaseHistory();
-    if (!this.#closed) this.#endHold = this.member.host.service.member?.holdHistory(revision);
+    if (!this.#closed) this.#endHold = this.service.holdHistory(transaction);
   }
 
   releaseHistory(): void {

@@ -4,7 +4,7 @@ import type { Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { MAX_ANSWER_BYTES, readRange } from "./read-range.ts";
-import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
+import { type LeaseId, NO_LEASE, type RangeQuery, type RangeResult } from "./records.ts";
 import type { Steps } from "./steps.ts";
 import { revisionError } from "./transactions/run.ts";
 
@@ -33,6 +33,13 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
         leases.push(leaseStatus(lease, logTimeMs));
       }
       return { type: "leases", revision, leases, more: false };
+    }
+    case "ttls": {
+      const remainingMs = query.keys.map((key) => {
+        const lease = keys.leases.get(keys.store.get(key)?.lease ?? NO_LEASE);
+        return lease?.implicit === true ? leaseStatus(lease, logTimeMs).remainingMs : null;
+      });
+      return { type: "ttls", revision, remainingMs };
     }
   }
 }

@@ -6,10 +6,12 @@ export type Query =
   | ({ readonly type: "range" } & RangeQuery)
   /**
    * A lease and its remaining TTL. If `keys` is set, also the keys attached to it. `after` continues a list that had
-   * `more`. It works only inside a member: the client protocol does not carry it.
+   * `more`. For keys, it works only inside a member: the client protocol does not carry it.
    */
   | { readonly type: "lease"; readonly id: LeaseId; readonly keys: boolean; readonly after?: Uint8Array }
-  | { readonly type: "leases"; readonly after?: LeaseId };
+  | { readonly type: "leases"; readonly after?: LeaseId }
+  /** The remaining time of keys that were put with a TTL. */
+  | { readonly type: "ttls"; readonly keys: readonly Uint8Array[] };
 
 export interface LeaseStatus {
   readonly id: LeaseId;
@@ -37,7 +39,9 @@ export type QueryResult =
       readonly revision: number;
       readonly leases: readonly LeaseStatus[];
       readonly more: boolean;
-    };
+    }
+  /** For each key, in milliseconds. Null if the key is missing, has no lease, or is on a granted one. */
+  | { readonly type: "ttls"; readonly revision: number; readonly remainingMs: readonly (number | null)[] };
 
 /** The query for one key. Its result has one item, or none if there is no such key. */
 export function getQuery(key: Uint8Array, revision = 0): Query & { readonly type: "range" } {

@@ -123,6 +123,11 @@ export function cut(items: readonly RangeItem[], limit: number, maxBytes: number
   return length === items.length ? items : items.slice(0, length);
 }
 
+/** Whether the state machine cut a result because of its size, before the query's limit. */
+export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult): boolean {
+  return more && (limit === 0 || items.length < limit);
+}
+
 /** The size of the items, as `MAX_ANSWER_BYTES` counts it. */
 export function sizeOf(items: readonly RangeItem[]): number {
   return items.reduce((bytes, { key, value }) => bytes + ITEM_BYTES + key.length + value.length, 0);

@@ -91,7 +91,7 @@ describe("synod kv", () => {
 });
 
 describe("an export", () => {
-  it("brings back any bytes, but no key with a lease, and nothing if it is cut", async () => {
+  it("brings back any bytes, but no key on a granted lease, and nothing if it is cut", async () => {
     await putAll(
       Array.from({ length: 250 }, (_, index) => `many/${index}`),
       "",
@@ -100,15 +100,15 @@ describe("an export", () => {
     await putAll(["large/1", "large/2"], "\0".repeat(MAX_VALUE_BYTES));
     await client.bytes().put(Uint8Array.of(0xff, 0), Uint8Array.of(0xfe, 0x0a));
     const before = await pairs();
-    await client.put("session", "v", { ttlMs: 600_000 });
+    await client.put("session", "v", { lease: (await client.grantLease({ ttlMs: 600_000 })).id });
     const { output, errors } = await kv(url, ["export"]);
-    expect(errors).toMatch(/Exported 255 keys .* Left out 1 key with a lease/);
+    expect(errors).toMatch(/Exported 256 keys .* will skip 1 key/);
     await client.delete({ allKeys: true });
 
     const cut = await kv(url, ["import"], output.subarray(0, output.lastIndexOf("{")));
     expect(cut).toMatchObject({ code: 1, errors: expect.stringContaining("incomplete") });
     expect(await keys()).toEqual([]);
-    expect(String((await kv(url, ["import"], output)).output)).toBe("Imported 255 keys.\n");
+    expect(String((await kv(url, ["import"], output)).output)).toMatch(/^Imported 255 keys. Skipped 1 key /);
     expect(await pairs()).toEqual(before);
   });
 
@@ -127,7 +127,7 @@ it("synod kv lists, exports and imports synod's own keys, but puts no data there
   await tick();
   expect(await printed("list")).toContain("job.last-tick~synod");
   const exported = await printed("export");
-  expect(await printed("del", "--prefix", "job")).toContain("deleted 1 key");
+  expect(await printed("del", "job.last-tick~synod")).toMatch(/^revision \d+\n$/);
   await kv(url, ["import"], exported);
   expect(await tick()).toBe(false);
   for (const command of [["kv", "put"], ["register"]])

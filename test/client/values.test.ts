@@ -202,41 +202,6 @@ describe("an update", () => {
     });
   });
 
-  describe.each([
-    { name: "without a schema", format: (client: Client): Client<unknown> => client.json() },
-    { name: "with a schema", format: (client: Client): Client<unknown> => client.json(z.looseObject({})) },
-  ])("$name", ({ format }) => {
-    const raise = (client: Client) => format(client).update("a", (value) => ({ ...(value as object), retries: 1 }));
-
-    it.for([
-      "1234567890123456789",
-      "-9007199254740993",
-      // A JavaScript number holds 2⁶⁰ exactly, but is written as 1152921504606847000.
-      "1152921504606846976",
-      "1234567890123456789.50",
-      String.raw`["\\", {"\"": [0.5,18446744073709551615]}]`,
-    ])("refuses to round the integer in %s", async (id) => {
-      const { client } = await start();
-      const stored = `{"id":${id},"retries":0}`;
-      await client.put("a", stored);
-      const message = expect.stringContaining("as strings");
-      await expect(raise(client)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_VALUE", key: "a", message });
-      expect((await client.get("a"))?.value).toBe(stored);
-    });
-
-    it("accepts decimals, digits in strings, and all JSON that the client can write", async () => {
-      const { client } = await start();
-      const decimals = "[0.10, 1.0, -0, 1E+007, 0.1234567890123456789, 12345678901234567890e-010]";
-      const strings = String.raw`{"1234567890123456789": "\" 1234567890123456789"}`;
-      const numbers = fc.sample(fc.double({ noNaN: true, noDefaultInfinity: true }), 1_000);
-      const written = [2 ** 53, 2 ** 60, -1e20, 1e21, '"'.repeat(700_000), numbers, fc.sample(fc.jsonValue(), 100)];
-      for (const id of [decimals, strings, JSON.stringify(written)]) {
-        await client.put("a", `{"id":${id}}`);
-        expect((await raise(client)).value).toHaveProperty("retries", 1);
-      }
-    });
-  });
-
   it("has no conflict with others of the same client", async () => {
     const { client } = await start();
     let calls = 0;
@@ -264,19 +229,15 @@ describe.for([false, true])("a delete that returns its previous values, with a l
     { name: "a range", then: [remove({ prefix: "jobs/" })] },
     { name: "single keys", then: keys.map(remove) },
     { name: "a nested transaction", then: [{ transaction: { then: [remove({ prefix: "jobs/" })] } }] },
-  ])("says which results of $name were cut short, and the history has the rest", async ({ then }) => {
+  ])("returns all of them for $name", async ({ then }) => {
     const { client, service } = await start();
     await Promise.all(keys.map((key) => client.put(key, "x".repeat(20_000))));
     const losses = losesAnswer ? [new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN")] : [];
     service.mislay = () => losses.pop() ?? null;
-    const { revision, results } = await client.transaction({ then });
+    const { results } = await client.transaction({ then });
     const steps = results.flatMap((result) => (result.type === "transaction" ? result.results : result));
     const deletes = steps.filter((result) => result.type === "delete");
-    expect(deletes.map(({ more }) => more)).toEqual(deletes.map(({ deleted, previous }) => previous.length < deleted));
-    const returned = deletes.flatMap(({ previous }) => previous.map(({ key }) => key));
-    expect(deletes.some(({ more }) => more)).toBe(returned.length < keys.length);
-    const rest = await client.range("jobs/", { revision: revision - 1, after: returned.at(-1) ?? "" });
-    expect([...returned, ...rest.items.map(({ key }) => key)]).toEqual(keys);
+    expect(deletes.flatMap(({ previous }) => previous.map(({ key }) => key))).toEqual(keys);
   });
 });
 

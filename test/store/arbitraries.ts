@@ -50,7 +50,8 @@ const rangeQuery = fc.record(
 export const query: fc.Arbitrary<Query> = fc.oneof(
   rangeQuery.map((fields) => ({ type: "range" as const, ...fields })),
   fc.record({ type: type("lease"), id: lease, keys: fc.boolean() }),
-  fc.record({ type: type("leases") }),
+  fc.record({ type: type("leases"), after: lease }, { requiredKeys: ["type"] }),
+  fc.record({ type: type("ttls"), keys: fc.array(bytes) }),
 );
 
 const recordFields = { value: bytes, createRevision: integer, modRevision: integer, version: integer, lease };
@@ -74,6 +75,7 @@ export const queryResult: fc.Arbitrary<QueryResult> = fc.oneof(
     more: fc.boolean(),
   }),
   fc.record({ type: type("leases"), revision: integer, leases: fc.array(leaseStatus), more: fc.boolean() }),
+  fc.record({ type: type("ttls"), revision: integer, remainingMs: fc.array(fc.option(integer)) }),
 );
 
 const relation = fc.constantFrom("equal", "notEqual", "greater", "less");

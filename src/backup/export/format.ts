@@ -3,9 +3,10 @@
 import { isUtf8 } from "node:buffer";
 import { keyOf, valueOf } from "../../api/bytes.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
-import { anyObject, badRequest, integer, mapped, object, text } from "../../base/input/checks.ts";
+import { anyObject, badRequest, boolean, integer, integerFrom, mapped, object, text } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
+import { MAX_TTL_MS, MIN_TTL_MS } from "../../base/limits.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 
 /** JSON needs up to six bytes for each byte of a value. The rest is for the key. */
@@ -14,6 +15,10 @@ const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
 export interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
+  /** The time that the key had left, if it was put with a TTL. */
+  readonly ttlMs?: number;
+  /** The key is on a granted lease, so it belongs to a running process. */
+  readonly leased?: boolean;
 }
 
 export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
@@ -29,7 +34,13 @@ export const PAIR_FIELDS = {
   key: mapped(JSON_NOTATION.bytes, (key) => keyOf(key)),
   value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
 };
-const pairCheck = object<Pair>(PAIR_FIELDS, ["key", "value"]);
+const pairCheck = mapped(
+  object<Pair>({ ...PAIR_FIELDS, ttlMs: integerFrom(MIN_TTL_MS, MAX_TTL_MS), leased: boolean }, ["key", "value"]),
+  (pair) => {
+    if (pair.leased === true && pair.ttlMs !== undefined) throw badRequest("Give either ttlMs or leased.");
+    return pair;
+  },
+);
 const endCheck = object<End>({ exportedKeys: integer, revision: integer, cluster: text });
 
 /** The line of one key in an export. Fields other than `key` and `value` are copied as they are. */

@@ -1,6 +1,8 @@
 import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
-import type { Status } from "../../api/types.ts";
+import type { Query, QueryResult, Status } from "../../api/types.ts";
+import type { ReadTtls } from "../../backup/export/key-lines.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
 import type { RawClient } from "../../client/raw-client.ts";
@@ -35,6 +37,20 @@ export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly gua
  */
 export async function clusterOf(client: RawClient): Promise<string> {
   return ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
+}
+
+/** Runs a query that members know from 0.2.0 on. An older one would close the connection until the call times out. */
+export async function readNewQuery<T extends Query["type"]>(
+  client: RawClient,
+  query: Query & { readonly type: T },
+): Promise<QueryResult & { readonly type: T }> {
+  const { version } = (await client.calls.run({ op: "status" }, {})) as Status;
+  if (version.startsWith("0.1.")) throw new SynodError("SYNOD_ERR_UPDATING");
+  return await client.read<T>(query, {});
+}
+
+export function ttlsIn(client: RawClient): ReadTtls {
+  return async (keys) => (await readNewQuery(client, { type: "ttls", keys })).remainingMs;
 }
 
 export const OUTSIDE_THE_POD = "If this is a pod, run the command on your own machine instead, with --kubernetes NAME.";

@@ -1,33 +1,44 @@
-import { keyBytes } from "../../client/values/key-text.ts";
-import { connect } from "../connect.ts";
-import type { EndpointFlags } from "../shared-options.ts";
+import { rangeOf } from "../../api/bytes.ts";
+import { endLine, pairLine } from "../../backup/export/format.ts";
+import { pairsOf, type ReadTtls } from "../../backup/export/key-lines.ts";
+import { count } from "../../base/text/printable.ts";
+import { pagesOf } from "../../client/values/pages.ts";
+import type { RangeResult } from "../../store/records.ts";
+import { connectRaw } from "../connect.ts";
 import { writeOrFail } from "../output.ts";
 import { withProgress } from "../progress.ts";
-import { endLine, pairLine } from "../../backup/export/format.ts";
-import { count } from "../../base/text/printable.ts";
+import type { EndpointFlags } from "../shared-options.ts";
+import { ttlsIn } from "./calls.ts";
 
-/** `synod kv export`. It leaves out keys with a lease, because imported locks and registrations would never expire. */
+/** `synod kv export`. */
 export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {
-  await using client = connect(flags.endpoint);
-  const all = await client.range(prefix, { only: "count", revision: flags.revision ?? 0, ownKeys: true });
-  const revision = flags.revision ?? all.revision;
-  let exportedKeys = 0;
-  await withProgress("exporting", async (report) => {
-    for await (const { key, value, lease } of client.bytes().list(prefix, { revision, ownKeys: true })) {
-      if (lease !== null) continue;
-      await writeOrFail("the export", pairLine({ key: keyBytes(key, "key"), value }));
-      report(`${(exportedKeys += 1)} of ${all.count} keys`);
-    }
-  });
-  await finishExport(exportedKeys, all.count, revision);
+  await using client = connectRaw(flags.endpoint);
+  const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
+  const exportedKeys = await printExport(
+    pagesOf(client, range, (query) => client.read(query, {})),
+    ttlsIn(client),
+  );
   // Warn if no key matched: in `synod kv export FILE`, the file name is taken as a prefix.
-  if (all.count === 0 && prefix !== "")
+  if (exportedKeys === 0 && prefix !== "")
     process.stderr.write(`No key has the prefix ${JSON.stringify(prefix)}. To write a file, use: > FILE\n`);
 }
 
-export async function finishExport(exportedKeys: number, allKeys: number, revision: number): Promise<void> {
+/** Prints the pages of one revision as an export, and resolves with their number of keys. */
+export async function printExport(pages: AsyncIterable<RangeResult>, readTtls: ReadTtls): Promise<number> {
+  let [exportedKeys, leased, revision] = [0, 0, 0];
+  await withProgress("exporting", async (report) => {
+    for await (const page of pages) {
+      const pairs = await pairsOf(page.items, readTtls);
+      await writeOrFail("the export", pairs.map(pairLine).join(""));
+      report(`${exportedKeys + pairs.length} of ${exportedKeys + page.count} keys`);
+      exportedKeys += pairs.length;
+      leased += pairs.filter((pair) => pair.leased).length;
+      ({ revision } = page);
+    }
+  });
   await writeOrFail("the export", endLine({ exportedKeys, revision }));
   const note =
-    allKeys === exportedKeys ? "" : ` Left out ${count(allKeys - exportedKeys, "key")} with a lease or a TTL.`;
+    leased === 0 ? "" : ` An import will skip ${count(leased, "key")} whose lease was granted, or has ended.`;
   process.stderr.write(`Exported ${count(exportedKeys, "key")} at revision ${revision}.${note}\n`);
+  return exportedKeys;
 }

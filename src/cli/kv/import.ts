@@ -1,17 +1,24 @@
 import type { FileHandle } from "node:fs/promises";
+import type { LockGuard } from "../../api/conditional-write.ts";
+import type { Pair } from "../../backup/export/format.ts";
 import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/import-batches.ts";
+import { pairsOf } from "../../backup/export/key-lines.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { Preview } from "../../backup/revert/preview.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
-import { NO_LEASE } from "../../store/records.ts";
+import { type KeyRecord, NO_LEASE } from "../../store/records.ts";
+import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import { connectRaw } from "../connect.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
+import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, ttlsIn, writeOptionsOf } from "./calls.ts";
 import { standardInput } from "./input.ts";
+
+const MAX_ATTEMPTS = 100;
 
 interface ImportFlags extends GuardFlags {
   readonly limit: number;
@@ -36,34 +43,71 @@ export async function importKeys(path: string, flags: ImportFlags): Promise<void
     for (const line of preview.lines()) narrator.say(line);
     await confirm(`Overwrite ${count(preview.writes, "key")}?`, flags);
   }
-  let written = 0;
+  let [done, written] = [0, 0];
   try {
     await withProgress("importing", async (report) => {
       for await (const batch of inBatches(pairsIn(file))) {
-        await client.transaction({ then: batch.map(({ key, value }) => ({ put: key, value })) }, { guards });
-        report(`${(written += batch.length)} of ${total} keys`);
+        written += await writeBatch(client, batch, guards);
+        report(`${(done += batch.length)} of ${total} keys`);
       }
     });
-    narrator.say(`Imported ${count(written, "key")}.`);
+    const note =
+      written === total
+        ? ""
+        : ` Skipped ${count(total - written, "key")} with a lease in the file, or a granted one in the cluster.`;
+    narrator.say(`Imported ${count(written, "key")}.${note}`);
   } catch (error) {
-    const state = `The import stopped after at least ${written} of ${count(total, "key")}. Run it again to write all of them.`;
+    const state = `The import stopped after at least ${done} of ${count(total, "key")}. Run it again to write all of them.`;
     process.exitCode = reportPartialFailure(error, state);
   }
 }
 
-/** Finds the keys that would lose their value or their lease. */
+/** Finds the keys that would lose their value, or gain or lose a TTL. */
 function findOverwrites(client: RawClient, file: FileHandle, limit: number): Promise<Preview> {
   return withProgress("comparing", async (report) => {
     const preview = new Preview(limit);
     for await (const batch of inBatches(pairsIn(file))) {
-      const records = await Promise.all(batch.map(({ key }) => client.get(key)));
-      for (const [index, { key, value }] of batch.entries()) {
-        const now = records[index];
-        if (now && (now.lease !== NO_LEASE || Buffer.compare(now.value, value) !== 0))
-          preview.add("change", key, now.value, value);
+      for (const { key, value, ttlMs, now } of await writableIn(client, batch)) {
+        const differs =
+          now && ((now.lease === NO_LEASE) !== (ttlMs === undefined) || Buffer.compare(now.value, value) !== 0);
+        if (differs) preview.add("change", key, now.value, value);
       }
       report(`${(preview.compared += batch.length)} keys`);
     }
     return preview;
   });
+}
+
+/** A line of the export, with the record that its key had when it was last read. */
+type Compared = Pair & { readonly now?: KeyRecord | null | undefined };
+
+/** Reads the keys, and leaves out those of running processes, in the file or in the cluster. */
+async function writableIn(client: RawClient, batch: readonly Pair[]): Promise<Compared[]> {
+  const pairs = await Promise.all(
+    batch.filter(({ leased }) => !leased).map(async (pair) => ({ ...pair, now: await client.get(pair.key) })),
+  );
+  const existing = pairs.flatMap(({ key, now }) => (now === null ? [] : { ...now, key }));
+  const held = new Set((await pairsOf(existing, ttlsIn(client))).flatMap(({ key, leased }) => (leased ? [key] : [])));
+  return pairs.filter(({ key }) => !held.has(key));
+}
+
+/** Writes each key only while it has the lease that was read, at first none. Resolves with the number of writes. */
+async function writeBatch(client: RawClient, batch: readonly Pair[], guards: readonly LockGuard[]): Promise<number> {
+  let written = 0;
+  let pairs: readonly Compared[] = batch.filter(({ leased }) => !leased);
+  for (let attempt = 1; pairs.length > 0; attempt++) {
+    if (attempt > MAX_ATTEMPTS)
+      throw new SynodError("SYNOD_ERR_PRECONDITION", "A program keeps giving a key a new TTL. Stop it for the import.");
+    const then = pairs.map(({ key, value, ttlMs, now }) => ({
+      transaction: {
+        if: [{ key, lease: now?.lease ?? NO_LEASE }],
+        then: [{ put: key, value, ...(ttlMs && { ttlMs }) }],
+      },
+    }));
+    const { results } = await client.transaction({ then }, { guards });
+    const refused = pairs.filter((_, index) => !(results[index] as TransactionResult).succeeded);
+    written += pairs.length - refused.length;
+    pairs = await writableIn(client, refused);
+  }
+  return written;
 }

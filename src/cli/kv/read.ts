@@ -17,7 +17,7 @@ export interface ReadFlags extends EndpointFlags {
 }
 
 interface ListFlags extends ReadFlags {
-  readonly limit: number;
+  readonly limit?: number;
   readonly values?: true;
 }
 
@@ -32,19 +32,13 @@ export async function getJson(key: string, flags: ReadFlags): Promise<void> {
 export async function list(prefix: string, { limit, ...flags }: ListFlags): Promise<void> {
   const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
   await using client = connectRaw(flags.endpoint);
-  // With --json or --values, print page by page, because values can be large. Otherwise collect rows for a table.
-  const format = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
-  const rows: string[][] = [];
+  const line = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
+  // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
+  const table = line ? undefined : (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES"]);
   let hasMore = false;
   for await (const { items, more } of pagesOf(client, range, (query) => client.read(query, optionsOf(flags)), limit)) {
     hasMore = more;
-    if (format === undefined) rows.push(...items.map(rowOf));
-    else if (!(await writeOutput(items.map(format).join("")))) return;
-  }
-  if (format === undefined) {
-    // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
-    const { formatTable } = await import("../table.ts");
-    process.stdout.write(formatTable(["KEY", "REVISION", "VERSION", "BYTES"], rows));
+    if (!(await writeOutput(table?.(items.map(rowOf)) ?? items.map(line ?? lineOf).join("")))) return;
   }
   if (hasMore) process.stderr.write("There are more keys. Raise --limit to see them.\n");
 }

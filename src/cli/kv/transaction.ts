@@ -15,11 +15,12 @@ import { count, printableJson } from "../../base/text/printable.ts";
 import { type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { lineOf, shownValue } from "./read.ts";
-import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
+import type { Outcome } from "../../store/transactions/missing-records.ts";
+import type { OperationResult, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 
 const MAX_BYTES = LIMITS.transactionBodyBytes.value;
 
-type Outcome = TransactionResult & { readonly repeated: boolean };
+type Executed = Outcome & { readonly transaction: Transaction };
 
 export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const input = file === "-" ? standardInput("the transaction as JSON") : createReadStream(file);
@@ -29,13 +30,14 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const request = anyObject(parseJson(bytes), "The transaction");
   await using raw = connectRaw(flags.endpoint);
   const outcome = await sendTransaction(raw, request, flags);
-  const document = { ...transactionDocument(outcome, null), repeated: outcome.repeated };
-  process.stdout.write(flags.json === true ? `${printableJson(document)}\n` : describe(outcome));
+  const { transaction, repeated } = outcome;
+  const json = (): string => `${printableJson({ ...transactionDocument(transaction, outcome, null), repeated })}\n`;
+  process.stdout.write(flags.json === true ? json() : describe(outcome));
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }
 
 /** Validates and executes a transaction, given in the JSON format of the HTTP API. */
-export async function sendTransaction(raw: RawClient, request: object, flags: WriteFlags): Promise<Outcome> {
+export async function sendTransaction(raw: RawClient, request: object, flags: WriteFlags): Promise<Executed> {
   const options = writeOptionsOf(flags);
   if (options.guards.length > 0 && "guard" in request)
     throw badRequest(
@@ -43,7 +45,11 @@ export async function sendTransaction(raw: RawClient, request: object, flags: Wr
     );
   const { transaction, guard } = transactionCheck(JSON_NOTATION)(request, "");
   const guards = options.guards.concat(guard ?? []);
-  return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({ ...result, repeated }));
+  return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({
+    ...result,
+    repeated,
+    transaction,
+  }));
 }
 
 function describe({ revision, succeeded, results }: TransactionResult): string {

@@ -1,7 +1,9 @@
-import { types } from "node:util";
+import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type Check, isPlainObject, text, wrong } from "../../base/input/checks.ts";
+import { type Check, text, wrong } from "../../base/input/checks.ts";
 import { keyToText } from "../../store/key.ts";
+import { losesDigits, replaceRoundedIntegers } from "./json-numbers.ts";
+import { stringify } from "./stringify.ts";
 
 /** The part of a Standard Schema that synod uses. The schemas of zod, valibot and ArkType fit it. */
 export interface Schema<Value> {
@@ -28,12 +30,15 @@ export interface Format<Value> {
   readonly operand: Check<Uint8Array>;
   /** Throws `SYNOD_ERR_BAD_VALUE` if a part of `bytes` would be lost by writing back the `value` read from them. */
   checkWhole?(bytes: Uint8Array, value: Value, key: string): void;
+  /** The value as a read would return it. Throws `SYNOD_ERR_BAD_VALUE` unless that value can be stored as it is. */
+  settle?(value: Value, path: string, key: string): Value;
 }
+
+type Refuse = (problem: string) => SynodError;
 
 const MAX_ISSUES = 3;
 
-/** Matches each string and each number in valid JSON. Without an exponent, it captures the integer part. */
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(\d+)(?:\.\d+)?(?![\d.eE])|[\d.eE+-]+/g;
+const ROUNDED = "Store such numbers as strings, or use client.text(), whose values keep every digit";
 
 function badValue(key: string, problem: string): SynodError {
   const error = new SynodError("SYNOD_ERR_BAD_VALUE", `The value of ${JSON.stringify(key)} ${problem}.`);
@@ -72,33 +77,55 @@ export const ANY_JSON = jsonFormat<unknown>(undefined);
 
 /** The format for JSON. With a schema, a value is written only if the same schema could read it back. */
 export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Value> {
-  const parse = (json: string, refuse: (problem: string) => SynodError): Value => {
-    let value: unknown;
-    try {
-      value = JSON.parse(json);
-    } catch {
-      // Leave out the message of `JSON.parse`, because it quotes the value, which may be a secret.
-      throw refuse("is not JSON");
-    }
-    return (schema === undefined ? value : validate(schema, value, refuse)) as Value;
-  };
+  const check = (value: unknown, refuse: Refuse): Value =>
+    (schema === undefined ? value : validate(schema, value, refuse)) as Value;
+  const refusing =
+    (path: string): Refuse =>
+    (problem) =>
+      new SynodError("SYNOD_ERR_BAD_VALUE", `${path} ${problem}.`);
   return {
     encode(value, path) {
       const json = stringify(value, path);
-      if (schema !== undefined) parse(json, (problem) => new SynodError("SYNOD_ERR_BAD_VALUE", `${path} ${problem}.`));
+      if (schema !== undefined) check(JSON.parse(json), refusing(path));
       return Buffer.from(json);
     },
-    decode: (bytes, key) => parse(TEXT.decode(bytes, key), (problem) => badValue(key, problem)),
+    decode(bytes, key) {
+      const json = TEXT.decode(bytes, key);
+      const stored = parse(json, key);
+      const other = replaceRoundedIntegers(json);
+      if (other === json) return check(stored, (problem) => badValue(key, problem));
+      const rounded = `has an integer that a JavaScript number would round. ${ROUNDED}`;
+      const read = (text: string): Value =>
+        check(JSON.parse(text), (problem) => badValue(key, `${problem}. It ${rounded}`));
+      // The schema has left those integers out if others in their place give the same value.
+      const value = read(json);
+      if (agrees(value, read(other), read(json))) return value;
+      throw badValue(key, rounded);
+    },
     checkWhole(bytes, value, key) {
-      if (hasRoundedInteger(TEXT.decode(bytes, key)))
-        throw badValue(
-          key,
-          "has an integer that is too large for a JavaScript number, so an update would change it. Store such integers as strings, or update the value with client.text()",
-        );
-      if (schema === undefined || contains(JSON.parse(stringify(value, key)), ANY_JSON.decode(bytes, key))) return;
+      if (losesDigits(TEXT.decode(bytes, key)))
+        throw badValue(key, `has a number that an update would round. ${ROUNDED}`);
+      if (
+        schema === undefined ||
+        contains(JSON.parse(stringify(value, key)), ANY_JSON.decode(bytes, key), (a, b) => a === b)
+      )
+        return;
       throw badValue(
         key,
         "has parts that the schema drops or changes, so an update would lose them. Use a schema that keeps them, such as a looseObject",
+      );
+    },
+    settle(given, path, key) {
+      if (schema === undefined) return given;
+      const json = stringify(given, path);
+      const value = check(JSON.parse(json), refusing(path));
+      const settled = stringify(value, path);
+      if (!contains(JSON.parse(settled), JSON.parse(json), () => true))
+        throw badValue(key, "would lose a field of the function's result, because the schema drops it");
+      if (stringify(check(JSON.parse(settled), refusing(path)), path) === settled) return value;
+      throw badValue(
+        key,
+        "would change with each read, because the schema transforms it. Convert it outside the schema",
       );
     },
     operand(_, path) {
@@ -107,20 +134,34 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
   };
 }
 
-/** Whether JavaScript would write an integer of this JSON back with other digits, such as 9007199254740993. */
-function hasRoundedInteger(json: string): boolean {
-  for (const [, digits] of json.matchAll(STRING_OR_NUMBER))
-    if (digits !== undefined && String(Number(digits)) !== digits) return true;
-  return false;
+function parse(json: string, key: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    // Leave out the message of `JSON.parse`, because it quotes the value, which may be a secret.
+    throw badValue(key, "is not JSON");
+  }
 }
 
-/** Whether `whole` has all fields of `part`. It may have more, because a schema can add defaults. */
-function contains(whole: unknown, part: unknown): boolean {
-  if (typeof part !== "object" || part === null || typeof whole !== "object" || whole === null) return whole === part;
-  return Object.entries(part).every(([name, each]) => contains(Reflect.get(whole, name), each));
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null;
 }
 
-function validate(schema: Schema<unknown>, given: unknown, refuse: (problem: string) => SynodError): unknown {
+/** Whether `whole` has all fields of `part`, with values that `match`. It may have more, such as a schema's defaults. */
+function contains(whole: unknown, part: unknown, match: (whole: unknown, part: unknown) => boolean): boolean {
+  if (!isObject(part) || !isObject(whole)) return whole !== undefined && match(whole, part);
+  return Object.entries(part).every(([name, each]) => contains(whole[name], each, match));
+}
+
+/** Whether `other` differs from `value` only where `again` does too, as in a default that is random. */
+function agrees(value: unknown, other: unknown, again: unknown): boolean {
+  if (isDeepStrictEqual(value, other)) return true;
+  if (isDeepStrictEqual(value, again)) return false;
+  if (!isObject(value) || !isObject(other) || !isObject(again)) return true;
+  return Object.keys(value).every((name) => agrees(value[name], other[name], again[name]));
+}
+
+function validate(schema: Schema<unknown>, given: unknown, refuse: Refuse): unknown {
   let verdict: Verdict | Promise<Verdict>;
   try {
     verdict = schema["~standard"].validate(given) as typeof verdict;
@@ -138,25 +179,4 @@ function validate(schema: Schema<unknown>, given: unknown, refuse: (problem: str
     return place === "" ? message : `${place}: ${message}`;
   });
   throw refuse(`does not fit the schema: ${issues.join("; ")}`);
-}
-
-/**
- * Like `JSON.stringify`, but refuses values that it would silently change, such as NaN (to null) or a Map (to `{}`).
- */
-function stringify(value: unknown, path: string): string {
-  try {
-    return text(JSON.stringify(value, refuseLoss) ?? refuseLoss.call([], "", undefined), path);
-  } catch (error) {
-    throw wrong(path, `cannot be written as JSON: ${(error as Error).message}`);
-  }
-}
-
-function refuseLoss(this: object, name: string, value: unknown): unknown {
-  if (typeof value === "string" || Number.isFinite(value) || isPlainObject(value)) return value;
-  if (value === undefined && !Array.isArray(this)) return value;
-  if (value === null && types.isDate(Reflect.get(this, name))) throw new Error("it has an invalid Date");
-  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
-  if (["Boolean", "Null", "Array", "Object"].includes(kind)) return value;
-  const what = typeof value === "number" || value === undefined ? String(value) : `of the type ${kind}`;
-  throw new Error(`${name === "" ? "it" : JSON.stringify(name)} is ${what}`);
 }

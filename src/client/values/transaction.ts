@@ -1,15 +1,19 @@
+import { resultLost } from "../../api/refusal.ts";
 import { type CheckedTransaction, transactionCheck } from "../../api/transaction-request.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Check } from "../../base/input/checks.ts";
+import type { RangeQuery, RangeResult } from "../../store/records.ts";
+import { finish } from "../../store/steps.ts";
+import { addRecords, lacksRecords } from "../../store/transactions/missing-records.ts";
+import type { HistoryReader } from "../../store/transactions/step-records.ts";
 import type { Operation, Transaction, TransactionResult as RawResult } from "../../store/transactions/transaction.ts";
 import { leaseId } from "../option-checks.ts";
-import type { WriteOptions } from "../options.ts";
+import type { CallOptions, WriteOptions } from "../options.ts";
 import type { RawClient } from "../raw-client.ts";
 import type { Scope } from "../scope.ts";
 import { entriesOf, type Entry, entryOf, type Page, pageOf, type View } from "./entry.ts";
 import type { Format } from "./format.ts";
 import { keyBytes } from "./key-text.ts";
-import { readAgain } from "./read-again.ts";
+import { pagesOf } from "./pages.ts";
 
 /** The result of one step. A `get` has the result of a `range`. `previous` needs `returnPrevious`. */
 export type StepResult<Value = string> =
@@ -18,10 +22,10 @@ export type StepResult<Value = string> =
       readonly type: "delete";
       readonly revision: number;
       readonly deleted: number;
-      /** The first of the deleted entries, in key order. They may stop once the steps have returned about 1 MiB. */
+      /** The deleted entries, in key order. */
       readonly previous: readonly Entry<Value>[];
-      /** Whether `previous` was cut short. To get the rest, read the keys at `revision` minus 1. */
-      readonly more: boolean;
+      /** `previous` is never cut short. */
+      readonly more: false;
     }
   | ({ readonly type: "range" } & Page<Value>)
   | ({ readonly type: "transaction" } & TransactionResult<Value>);
@@ -56,7 +60,7 @@ export async function transact<V>(
   return await executeWhole(raw, transaction, { ...options, guards }, (whole) => resultOf(scope, transaction, whole));
 }
 
-/** Executes a transaction. `present` gets the records that it read, even if the first answer was lost. */
+/** Executes a transaction. `present` gets all records that it read, however large, and even if an answer was lost. */
 export async function executeWhole<T>(
   raw: RawClient,
   transaction: Transaction,
@@ -65,14 +69,26 @@ export async function executeWhole<T>(
 ): Promise<T> {
   const result = await raw.execute(transaction, options);
   try {
-    const whole = result.repeated ? await readAgain(transaction, result, (query) => raw.read(query, options)) : result;
-    return present(whole, result.repeated);
+    const isWhole = !lacksRecords(transaction, result);
+    return present(isWhole ? result : await addRecords(historyOf(raw, options), transaction, result), result.repeated);
   } catch (cause) {
-    // The error becomes `SYNOD_ERR_RESULT_LOST`, because any other code would tell the caller that nothing changed.
-    const { revision, succeeded } = result;
-    const message = `The transaction was executed, but what it read cannot be returned. ${String(cause)}`;
-    throw Object.assign(new SynodError("SYNOD_ERR_RESULT_LOST", message, { revision, succeeded }), { cause });
+    throw resultLost(result, cause);
   }
+}
+
+function historyOf(raw: RawClient, options: CallOptions): HistoryReader {
+  const { clusterLeft } = raw;
+  // A local read is enough, because it names its revision.
+  const read = (query: RangeQuery & { readonly type: "range" }): Promise<RangeResult> =>
+    raw.read(query, { ...options, consistency: "local" }).finally(() => clusterLeft.throwIfAborted());
+  return {
+    async *chunks(query, convert) {
+      for await (const { items, more } of pagesOf(raw, query, read, query.limit || Infinity))
+        yield { parts: [convert(items)], count: items.length, more };
+    },
+    compute: async (steps) => finish(steps),
+    reserve: () => {},
+  };
 }
 
 type StepOf<Type> = Extract<Operation, { type: Type }>;
@@ -84,10 +100,8 @@ function resultOf<V>(view: View<V>, { success, failure }: Transaction, raw: RawR
     switch (result.type) {
       case "put":
         return { ...result, previous: result.previous && entryOf(view, (step as StepOf<"put">).key, result.previous) };
-      case "delete": {
-        const more = (step as StepOf<"delete">).returnPrevious && result.previous.length < result.deleted;
-        return { ...result, previous: entriesOf(view, result.previous), more };
-      }
+      case "delete":
+        return { ...result, previous: entriesOf(view, result.previous), more: false };
       case "range":
         return { type: result.type, ...pageOf(view, result, (step as StepOf<"range">).only) };
       case "transaction":

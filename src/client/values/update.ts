@@ -14,6 +14,8 @@ import { keyText } from "./key-text.ts";
 /** The pause after a failed compare-and-swap. It is short, so that a writer that keeps winning cannot starve others. */
 const BACK_OFF = { firstMs: 2, mostMs: 30 };
 
+const RESULT = "The result of the function";
+
 /** Reads, changes and writes a value until no other write comes in between. */
 export async function update<V>(
   scope: Scope<V>,
@@ -24,6 +26,7 @@ export async function update<V>(
   const { raw, limiter, guards, format } = scope;
   const { ttlMs, sliding = false } = options;
   const { clock } = raw.calls;
+  const name = scope.namespace.name(key);
   const left = raw.calls.deadline(options);
   const late = new EitherSignal(options.signal);
   let conflicts = 0;
@@ -34,8 +37,9 @@ export async function update<V>(
   const attempts = async (): Promise<{ value: V; revision: number }> => {
     for (;;) {
       const [record] = (await raw.read(getQuery(key), left())).items;
-      const value = await orAborted(Promise.resolve(change(record && wholeValue(scope, record))), late.signal);
-      const bytes = valueOf(format.encode(value, "The result of the function"));
+      const result = await orAborted(Promise.resolve(change(record && wholeValue(scope, record))), late.signal);
+      const bytes = valueOf(format.encode(format.settle ? format.settle(result, RESULT, name) : result, RESULT));
+      const value = format.decode(bytes, name);
       try {
         // Keep the key's lease without naming it, because it may belong to another principal.
         const lease = (record?.lease ?? NO_LEASE) === NO_LEASE ? NO_LEASE : null;

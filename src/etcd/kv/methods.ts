@@ -1,15 +1,16 @@
 import Long from "long";
+import { memberHistory } from "../../server/service/range-chunks.ts";
 import { NO_RETRY } from "../../store/commands.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import { countCompares, countOperations } from "../../store/transactions/check.ts";
+import { findRecords } from "../../store/transactions/missing-records.ts";
 import type { Operation, OperationResult } from "../../store/transactions/transaction.ts";
 import { etcdError, hasCode } from "../errors.ts";
 import { type Method, serverStream, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
 import type { CallContext } from "../call-context.ts";
-import { findRecords } from "./missing-records.ts";
 import { range, rangeStream } from "./range.ts";
 import { isReadOnly, runReadOnly } from "./read-only.ts";
 import { toDelete, toPut, toTransaction } from "./requests.ts";
@@ -59,7 +60,7 @@ async function run(context: CallContext, operation: Operation): Promise<object> 
   const header = context.member.header(outcome.revision);
   const result = (isTransaction ? { ...outcome, type: "transaction" } : outcome.results[0]) as OperationResult;
   if (isWhole) return responseOfAnySize(context.job, header, operation, result);
-  return findRecords(context, transaction, outcome)
+  return findRecords(memberHistory(context), transaction, outcome)
     .then((records) => streamedResult(context, header, result, records))
     .catch(failAfter(outcome));
 }

@@ -1,3 +1,4 @@
+import { isCutShort } from "../../store/read-range.ts";
 import type { RangeResult } from "../../store/records.ts";
 import { Code } from "../../net/grpc/call.ts";
 import type { CallContext } from "../call-context.ts";
@@ -5,10 +6,10 @@ import { EtcdError, hasCode } from "../errors.ts";
 import { LongResponse, MAX_RESPONSE_BYTES } from "../method.ts";
 import type { RangeRequest } from "../proto/kv.ts";
 import { encode, messageType } from "../proto/schema.ts";
-import { type Chunk, type Cursor, FIRST_CHUNK_ITEMS, readChunk } from "./range-chunks.ts";
+import { type Chunk, type Cursor, FIRST_CHUNK_ITEMS, readChunk } from "../../server/service/range-chunks.ts";
 import { type RangeOperation, toRange } from "./requests.ts";
 import { asField, encodeRecords, RANGE_RESPONSE, responseOfAnySize } from "./responses.ts";
-import { isCutShort, readWholeRange } from "./whole-range.ts";
+import { readWholeRange } from "./whole-range.ts";
 
 const STREAM_RESPONSE = messageType("RangeStreamResponse");
 const REVISION_FILTERS = [
@@ -112,12 +113,13 @@ async function longResponse(
   let more = false;
   for (let cursor: Cursor | null = { query, chunkItems: FIRST_CHUNK_ITEMS }; cursor !== null;) {
     const chunk: Chunk = await readChunk(context, cursor, encodeRecords);
-    length += chunk.length;
+    const bytes = (chunk.parts[0] as Uint8Array).length;
+    length += bytes;
     if (length > MAX_RESPONSE_BYTES)
       throw new EtcdError(Code.resourceExhausted, "The response exceeds 2 GiB. Use RangeStream, or a limit.");
-    if (length > KEPT_BYTES || chunk.length > context.call.account.accounting.slack / 2) rest ??= cursor;
+    if (length > KEPT_BYTES || bytes > context.account.accounting.slack / 2) rest ??= cursor;
     if (rest === null) {
-      context.reserve(chunk.length);
+      context.reserve(bytes);
       kept.push(...chunk.parts);
     }
     chunk.parts.length = 0;

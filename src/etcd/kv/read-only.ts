@@ -1,5 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { reserveItems } from "../../server/service/range-chunks.ts";
 import { rangeAfter } from "../../store/key-range.ts";
+import { isCutShort } from "../../store/read-range.ts";
 import type { RangeItem } from "../../store/records.ts";
 import { holdsFor } from "../../store/transactions/compare.ts";
 import type { Compare, OperationResult, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
@@ -7,7 +9,7 @@ import { hasCode } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
 import { transact } from "./transact.ts";
-import { isCutShort, readWholeRange, reserveItems } from "./whole-range.ts";
+import { readWholeRange } from "./whole-range.ts";
 
 interface ReadOnly extends Transaction {
   readonly success: readonly RangeOperation[];

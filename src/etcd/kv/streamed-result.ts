@@ -1,11 +1,10 @@
 import { Code } from "../../net/grpc/call.ts";
+import type { Convert, StepRecords } from "../../store/transactions/step-records.ts";
 import type { OperationResult } from "../../store/transactions/transaction.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError } from "../errors.ts";
 import { LongResponse, MAX_RESPONSE_BYTES } from "../method.ts";
 import { encode, messageType } from "../proto/schema.ts";
-import type { StepRecords } from "./missing-records.ts";
-import type { Convert } from "./range-chunks.ts";
 import {
   asField,
   DELETE_RESPONSE,

@@ -1,4 +1,5 @@
 import { Code } from "../../net/grpc/call.ts";
+import { memberHistory } from "../../server/service/range-chunks.ts";
 import { NO_RETRY } from "../../store/commands.ts";
 import {
   checkTransaction,
@@ -6,11 +7,11 @@ import {
   countOperations,
   type TransactionLimits,
 } from "../../store/transactions/check.ts";
+import { addRecords, lacksRecords, type Outcome } from "../../store/transactions/missing-records.ts";
 import { withoutRecords } from "../../store/transactions/result-codec.ts";
 import type { Operation, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 import { EtcdError, etcdError, hasCode, toEtcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
-import { addRecords, lacksRecords } from "./missing-records.ts";
 
 /** A transaction that always runs one operation. */
 export function only(operation: Operation): Transaction {
@@ -21,7 +22,7 @@ export function only(operation: Operation): Transaction {
 export async function transact(context: CallContext, transaction: Transaction): Promise<TransactionResult> {
   try {
     const { outcome, isWhole } = await execute(context, transaction);
-    return isWhole ? outcome : await addRecords(context, transaction, outcome).catch(failAfter(outcome));
+    return isWhole ? outcome : await addRecords(memberHistory(context), transaction, outcome).catch(failAfter(outcome));
   } finally {
     context.releaseHistory();
   }
@@ -34,22 +35,22 @@ export async function transact(context: CallContext, transaction: Transaction): 
 export async function execute(
   context: CallContext,
   transaction: Transaction,
-): Promise<{ readonly outcome: TransactionResult; readonly isWhole: boolean }> {
+): Promise<{ readonly outcome: Outcome; readonly isWhole: boolean }> {
   const { host } = context.member;
   // No limit on steps here: `toTransaction` has checked a client's transaction already, and a low `--max-txn-ops` must
   // not refuse the transactions that implement locks.
   check(transaction, { ...host.limits.transaction, branchSteps: Infinity });
-  // Hold the history before the write, because a compaction in the same slot could delete the records of the result.
-  context.holdHistory(Math.max(host.compactRevision(), oldestRead(transaction, host.revision())));
+  context.holdHistory(transaction);
   let outcome;
   try {
     outcome = await context.write({ type: "transaction", transaction, retry: NO_RETRY });
-    if (!outcome.repeated && !lacksRecords(transaction, outcome)) return { outcome, isWhole: true };
+    if (!lacksRecords(transaction, outcome)) return { outcome, isWhole: true };
   } catch (error) {
     if (!hasCode(error, "SYNOD_ERR_ANSWER_TOO_LARGE")) throw error;
     outcome = await context.write({ type: "transaction", transaction: withoutPrevious(transaction), retry: NO_RETRY });
   }
-  return { outcome: withoutRecords(outcome), isWhole: false };
+  // Drop the records that did fit, as for a retry, so that none stays in memory while the response is streamed.
+  return { outcome: { ...withoutRecords(outcome), repeated: true }, isWhole: false };
 }
 
 /** Reports an error after a transaction has run as `DATA_LOSS`, since etcd's usual errors would invite a retry. */
@@ -60,15 +61,6 @@ export function failAfter({ revision, succeeded }: TransactionResult): (error: u
     const executed = `The request was executed (revision ${revision}, succeeded: ${succeeded})`;
     throw new EtcdError(Code.dataLoss, `${executed}, but its records cannot be returned. ${cause.message}`);
   };
-}
-
-/** The oldest revision that any range read in the transaction names, or `oldest` if that is lower. */
-function oldestRead({ success, failure }: Transaction, oldest: number): number {
-  for (const step of [...success, ...failure]) {
-    if (step.type === "transaction") oldest = oldestRead(step, oldest);
-    else if (step.type === "range" && step.revision > 0) oldest = Math.min(oldest, step.revision);
-  }
-  return oldest;
 }
 
 function check(transaction: Transaction, limits: TransactionLimits): void {

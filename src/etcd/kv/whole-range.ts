@@ -1,13 +1,8 @@
 import { rangeAfter } from "../../store/key-range.ts";
-import { best, sizeOf, withoutValue } from "../../store/read-range.ts";
+import { best, isCutShort, withoutValue } from "../../store/read-range.ts";
 import type { RangeItem, RangeQuery, RangeResult } from "../../store/records.ts";
-import { ITEM_OBJECT_BYTES } from "../../server/http/query-bounds.ts";
+import { reserveItems } from "../../server/service/range-chunks.ts";
 import type { CallContext } from "../call-context.ts";
-
-/** Whether the state machine truncated a result because of its size. etcd truncates only at the request's limit. */
-export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult): boolean {
-  return more && (limit === 0 || items.length < limit);
-}
 
 /**
  * Reads all items that `query` asks for, page by page. Its revision must not be 0. `known` are the first items, if the
@@ -24,11 +19,6 @@ export async function readWholeRange(
   const all = await readPages(context, { ...unsorted, ...fields, limit: 0 }, []);
   const items = await context.job.compute(best(all.items, order, query.limit === 0 ? Infinity : query.limit));
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < all.items.length };
-}
-
-/** Reserves memory for the items of a response. Throws if there is none left. */
-export function reserveItems(context: CallContext, items: readonly RangeItem[]): void {
-  context.reserve(sizeOf(items) + items.length * ITEM_OBJECT_BYTES);
 }
 
 async function readPages(

@@ -42,6 +42,11 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
 export function authorizeQuery(permissions: Permissions, query: Query): Denial | null {
   const { type } = query;
   if (query.type === "range") return authorizeRange(permissions, "read", query);
+  if (query.type === "ttls")
+    return query.keys.reduce<Denial | null>(
+      (denial, key) => denial ?? authorizeRange(permissions, "read", oneKey(key)),
+      null,
+    );
   if (type === "lease") return permissions.read.isEmpty ? { action: "read leases" } : null;
   if (type === "leases") return permissions.read.isAll ? null : { action: "list all leases" };
   return { action: `send the query ${type}` };

@@ -27,6 +27,7 @@ import { decodeCommand } from "../../store/commands.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
 import { withoutEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
+import type { Transaction } from "../../store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
 import type { EtcdLogins } from "./anonymous.ts";
@@ -136,6 +137,10 @@ export class AuthorizedService implements Service {
       },
       job,
     );
+  }
+
+  holdHistory(transaction: Transaction): () => void {
+    return this.#service.holdHistory(transaction);
   }
 
   get #needsLogin(): boolean {

@@ -94,7 +94,7 @@ export class BackupStream {
  * Resolves once the operating system has accepted the bytes, so the buffer can be reused. Resolves with false if they
  * cannot be written.
  */
-function written(response: ServerResponse, bytes: Uint8Array): Promise<boolean> {
+export function written(response: ServerResponse, bytes: Uint8Array): Promise<boolean> {
   if (response.destroyed) return Promise.resolve(false);
   return new Promise((resolve) => {
     const closed = (): void => resolve(false);

@@ -9,18 +9,27 @@ import { type CheckedTransaction, transactionCheck } from "../../api/transaction
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, described, integer, object } from "../../base/input/checks.ts";
-import { type Command, encodeCommand, type RetryToken, validateCommand, NO_RETRY } from "../../store/commands.ts";
+import {
+  type Command,
+  decodeCommand,
+  encodeCommand,
+  type RetryToken,
+  validateCommand,
+  NO_RETRY,
+} from "../../store/commands.ts";
 import type { LeaseStatus } from "../../store/queries.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Result } from "../../store/results.ts";
+import type { Transaction } from "../../store/transactions/transaction.ts";
 import { sendError } from "./http-errors.ts";
 import { JSON_NOTATION, noFields, readLeaseId } from "./json-body.ts";
 import * as responses from "./openapi/key-responses.ts";
 import { consistency } from "./parameters.ts";
-import { keyDocument, transactionDocument } from "./record-documents.ts";
+import { keyDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Route, route } from "./routes.ts";
 import { sendRead } from "./send-in-slice.ts";
+import { respondToTransaction } from "./transaction-response.ts";
 import type { QueryResult, Service } from "../../api/service.ts";
 
 /** Room for a transaction with the largest value, as base64. */
@@ -43,7 +52,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     body: transactionCheck(JSON_NOTATION),
     responds: responses.transactionResult,
-    handler: ({ body, "Idempotency-Key": retry = NO_RETRY }, { client }) => runTransaction(client.service, body, retry),
+    handler: ({ body, "Idempotency-Key": retry = NO_RETRY }, _request, reply) => runTransaction(reply, body, retry),
   }),
   route({
     id: "listLeases",
@@ -91,7 +100,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     bodyIsOptional: true,
     responds: responses.renewal,
     handler: async ({ id }, { client }) => {
-      const { ttlMs } = await write(client.service, { type: "renewLease", id }, "leaseRenewed");
+      const { ttlMs } = await write(client.service, encode({ type: "renewLease", id }), "leaseRenewed");
       return { id: leaseToText(id), ttlMs };
     },
   }),
@@ -106,7 +115,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     responds: responses.deleted,
     handler: async (input, { client }) => {
       const command = { type: "revokeLease", id: input.id, retry: input["Idempotency-Key"] ?? NO_RETRY } as const;
-      const { revision, deleted } = await write(client.service, command, "leaseRevoked");
+      const { revision, deleted } = await write(client.service, encode(command), "leaseRevoked");
       return { revision, deleted };
     },
   }),
@@ -123,7 +132,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
       const { revision } = input.body;
       await write(
         client.service,
-        { type: "compact", revision, retry: input["Idempotency-Key"] ?? NO_RETRY },
+        encode({ type: "compact", revision, retry: input["Idempotency-Key"] ?? NO_RETRY }),
         "compacted",
       );
       return { compactRevision: revision };
@@ -133,15 +142,20 @@ export const COORDINATION_ROUTES: readonly Route[] = [
 
 /** Not `async`, because an async function would keep the parsed transaction in memory while the write waits. */
 function runTransaction(
-  service: Service,
+  reply: FastifyReply,
   { guard, transaction }: CheckedTransaction,
   retry: RetryToken,
-): Promise<object> {
-  const command = { type: "transaction", transaction: guardTransaction(transaction, guard), retry } as const;
-  return write(service, command, "transaction").then((result) => ({
-    ...transactionDocument(resultOfGuarded(result, guard), service.identity().cluster),
-    repeated: result.repeated,
-  }));
+): Promise<unknown> {
+  const { service } = reply.request.client;
+  const bytes = encode({ type: "transaction", transaction: guardTransaction(transaction, guard), retry });
+  const endHold = service.holdHistory(transaction);
+  return write(service, bytes, "transaction")
+    .then((result): unknown => {
+      const sent = (decodeCommand(bytes) as Command & { type: "transaction" }).transaction;
+      const unguarded = guard === null ? sent : (sent.success[0] as Transaction);
+      return respondToTransaction(reply, unguarded, resultOfGuarded(result, guard));
+    })
+    .finally(endHold);
 }
 
 async function grantLease(
@@ -153,7 +167,7 @@ async function grantLease(
   const nonce =
     retry.kind === "key" ? hash("sha256", `${retry.key} ${id ?? ""}`, "buffer").readUIntLE(0, 6) : randomNonce();
   const command = { type: "grantLease", id: id ?? randomLeaseId(), ttlMs, nonce, retry } as const;
-  return leaseDocument(await write(service, command, "leaseGranted"));
+  return leaseDocument(await write(service, encode(command), "leaseGranted"));
 }
 
 function answerLeases(reply: FastifyReply, { revision, leases, more }: QueryResult & { type: "leases" }): void {
@@ -169,14 +183,18 @@ function leaseDocument({ id, ttlMs, remainingMs }: LeaseStatus): object {
   return { id: leaseToText(id), ttlMs, remainingMs };
 }
 
+function encode(command: Command): Uint8Array {
+  const bytes = encodeCommand(command);
+  validateCommand(bytes);
+  return bytes;
+}
+
 /** Resolves with the result of a command; rejects with the error if it was refused. */
 function write<T extends Result["type"]>(
   service: Service,
-  command: Command,
+  bytes: Uint8Array,
   _expected: T,
 ): Promise<Result & { readonly type: T }> {
-  const bytes = encodeCommand(command);
-  validateCommand(bytes);
   return new Promise((resolve, reject) => {
     service.write(bytes, (outcome) => {
       if (outcome instanceof SynodError) reject(outcome);

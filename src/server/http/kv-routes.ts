@@ -13,7 +13,7 @@ import { about, badRequest, integer, integerFrom, oneOf } from "../../base/input
 import { refusalError } from "../../api/refusal.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Command, encodeCommand, validateCommand, NO_RETRY } from "../../store/commands.ts";
-import { keysWithPrefix, rangeAfter } from "../../store/key-range.ts";
+import { includesKey, isToTheEnd, keysWithPrefix, rangeAfter } from "../../store/key-range.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE, type RangeResult } from "../../store/records.ts";
 import { sendError } from "./http-errors.ts";
@@ -25,7 +25,6 @@ import { rangeDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route, RAW_BYTES } from "./routes.ts";
 import { sendRead } from "./send-in-slice.ts";
-import type { Query, Service } from "../../api/service.ts";
 import type { Readable } from "node:stream";
 import { atLimit } from "../../base/limit-reached.ts";
 import { MAX_VALUE_BYTES } from "../../store/limits.ts";
@@ -46,7 +45,10 @@ const RANGE = {
   prefix: about("Lists only the keys that start with this.", utf8Bytes),
   limit: about(`The most items on a page. Default: ${DEFAULT_RANGE_LIMIT}.`, decimal(integerFrom(1, MAX_RANGE_LIMIT))),
   after: about("Starts after this key.", anyBytes),
-  cursor: about("The `cursor` of the previous page. It does not go with `after`.", pageCursor),
+  cursor: about(
+    "The `cursor` of the previous page. It continues that list at its revision. It does not go with `after`.",
+    pageCursor,
+  ),
   only: about("`keys` leaves out the values, and `count` leaves out the items.", oneOf("keys", "count")),
   ...MOMENT,
 };
@@ -109,8 +111,7 @@ export function kvRoutes(): readonly Route[] {
       head: true,
       query: RANGE,
       responds: page,
-      handler: (input, { client }, reply) =>
-        sendRead(reply, rangeQuery(client.service, input), answerRange, input.consistency),
+      handler: (input, _request, reply) => list(reply, input),
     }),
   ];
 }
@@ -178,14 +179,29 @@ function write(reply: FastifyReply, keyWrite: KeyWrite, input: Given<typeof COND
   });
 }
 
-function rangeQuery(service: Service, input: Given<typeof RANGE>): RangeRead {
-  const { prefix = NO_BYTES, cursor, after, revision = 0, limit = DEFAULT_RANGE_LIMIT, only } = input;
+function list(reply: FastifyReply, input: Given<typeof RANGE>): void {
+  const { service } = reply.request.client;
+  const cursor = positionIn(service, input.cursor);
+  const { prefix = NO_BYTES, after, revision = cursor?.revision ?? 0, limit = DEFAULT_RANGE_LIMIT, only } = input;
   if (cursor !== undefined && after !== undefined) throw badRequest("Give either cursor or after.");
-  const range = rangeAfter(keysWithPrefix(prefix), positionIn(service, cursor) ?? after);
-  return { type: "range", ...range, revision, limit, ...(only === undefined ? {} : { only }) };
+  const range = rangeAfter(keysWithPrefix(prefix), cursor?.after ?? after);
+  // The cursor has the end of its list, so a later page needs no prefix. A prefix that is given can end it sooner.
+  const keepsEnd = cursor === undefined || !(isToTheEnd(range) || includesKey(range, cursor.end));
+  const query = {
+    type: "range",
+    start: range.start,
+    end: keepsEnd ? range.end : cursor.end,
+    revision,
+    limit,
+    ...(only && { only }),
+  } as const;
+  const answer = (_: FastifyReply, page: RangeResult): void => {
+    // Give all pages of a list one revision, so that a watch can go on from any of them.
+    const shown = cursor === undefined ? page : { ...page, revision };
+    void reply.send(rangeDocument(query, shown, service.identity().cluster));
+  };
+  sendRead(reply, query, answer, input.consistency);
 }
-
-type RangeRead = Query & { readonly type: "range" };
 
 function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void {
   const [record] = items;
@@ -202,8 +218,4 @@ function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void 
       ...(lease === NO_LEASE ? {} : { "synod-lease": leaseToText(lease) }),
     })
     .send(Buffer.from(value.buffer, value.byteOffset, value.length));
-}
-
-function answerRange(reply: FastifyReply, result: RangeResult): void {
-  void reply.send(rangeDocument(result, reply.request.client.service.identity().cluster));
 }

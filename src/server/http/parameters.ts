@@ -34,11 +34,22 @@ export function keyIn(bytes: Check<Uint8Array>): Check<Uint8Array> {
   return described({ ...bytes.schema, minLength: 1, maxLength: MAX_KEY_BYTES }, mapped(bytes, keyOf));
 }
 
-export const pageCursor = readWithClusterId("[A-Za-z0-9_-]{2,}", (value, path): Uint8Array => {
-  const bytes = decodeBase64(value as string, "base64url");
-  if (bytes === null || bytes.length === 0) throw wrong(path, "must be the cursor from an earlier response");
-  return bytes;
-});
+/** What `cursorOf` has written. */
+export interface PageCursor {
+  readonly after: Uint8Array;
+  readonly end: Uint8Array;
+  readonly revision: number;
+}
+
+export const pageCursor = readWithClusterId(
+  "[A-Za-z0-9_-]{2,}~[A-Za-z0-9_-]{2,}~[0-9]{1,16}",
+  (value, path): PageCursor => {
+    const [, first = "", second = "", revision] = /^([\w-]+)~([\w-]+)~(\d{1,16})$/.exec(value as string) ?? [];
+    const [after, end] = [decodeBase64(first, "base64url"), decodeBase64(second, "base64url")];
+    if (!after?.length || !end?.length) throw wrong(path, "must be the cursor from an earlier response");
+    return { after, end, revision: decimal()(revision, path) };
+  },
+);
 
 export const consistency = about(
   "`local` reads this member's own copy, which is faster and can be stale. Default: `linearizable`.",

@@ -6,6 +6,8 @@ import type { Query, QueryResult } from "../../api/service.ts";
 
 /** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */
 export function checkQuery(query: Query): void {
+  if (query.type === "ttls" && query.keys.length > MAX_RANGE_LIMIT)
+    throw badRequest(`Ask for at most ${MAX_RANGE_LIMIT} TTLs.`);
   if (query.type !== "range") return;
   checkRange(query);
   if (isOneKey(query) || query.only === "count") return;
@@ -22,5 +24,5 @@ export function answerBytes(result: QueryResult): number {
   if (result.type === "range")
     return result.items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
   if (result.type === "lease") return result.keys.reduce((sum, key) => sum + key.length, ITEM_BYTES);
-  return (1 + result.leases.length) * ITEM_BYTES;
+  return (1 + (result.type === "ttls" ? result.remainingMs : result.leases).length) * ITEM_BYTES;
 }

@@ -1,16 +1,39 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import { keyToText } from "../../store/key.ts";
-import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../../store/records.ts";
-import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
+import { type KeyRecord, NO_LEASE, type RangeItem, type RangeQuery, type RangeResult } from "../../store/records.ts";
+import {
+  type Operation,
+  type OperationResult,
+  stepAt,
+  type Transaction,
+  type TransactionResult,
+} from "../../store/transactions/transaction.ts";
 import { withClusterId } from "./named-cluster.ts";
 
-/** A page of keys as JSON. The `cursor` for the next page has the last key in base64url, which is safe in a URL. */
-export function rangeDocument({ revision, items, more, count }: RangeResult, cluster: string | null): object {
-  const last = items.at(-1);
-  const document = { revision, count, items: items.map(itemDocument), more };
-  return more && last !== undefined
-    ? { ...document, cursor: withClusterId(Buffer.from(last.key).toString("base64url"), cluster) }
-    : document;
+/** A page of keys as JSON. */
+export function rangeDocument(
+  query: RangeQuery,
+  { revision, items, more, count }: RangeResult,
+  cluster: string | null,
+): object {
+  const cursor = more ? cursorOf(query, revision, items.at(-1), cluster) : undefined;
+  return { revision, count, items: items.map(itemDocument), more, cursor };
+}
+
+/**
+ * Says where a page has ended, where its range ends, and at which revision it was read. `pageCursor` reads it. A sorted
+ * or filtered page has none, because `GET /v1/kv` would go on with other keys.
+ */
+export function cursorOf(
+  query: RangeQuery,
+  newest: number,
+  last: RangeItem | undefined,
+  cluster: string | null,
+): string | undefined {
+  const isInKeyOrder = query.order === undefined || (query.order.by === "key" && !query.order.descending);
+  if (last === undefined || !isInKeyOrder || query.filter !== undefined) return undefined;
+  const bounds = [last.key, query.end].map((key) => Buffer.from(key).toString("base64url"));
+  return withClusterId([...bounds, query.revision || newest].join("~"), cluster);
 }
 
 /** Keys are text, or `keyBase64` for the rare key that is not valid UTF-8. */
@@ -30,13 +53,18 @@ export function recordDocument({ value, createRevision, modRevision, version, le
 }
 
 export function transactionDocument(
-  { revision, succeeded, results }: TransactionResult,
+  transaction: Transaction,
+  outcome: TransactionResult,
   cluster: string | null,
 ): object {
-  return { revision, succeeded, results: results.map((result) => resultDocument(result, cluster)) };
+  const { revision, succeeded } = outcome;
+  const results = outcome.results.map((result, index) =>
+    resultDocument(stepAt(transaction, outcome, index), result, cluster),
+  );
+  return { revision, succeeded, results };
 }
 
-function resultDocument(result: OperationResult, cluster: string | null): object {
+export function resultDocument(step: Operation, result: OperationResult, cluster: string | null): object {
   const { type, revision } = result;
   switch (type) {
     case "put":
@@ -44,9 +72,9 @@ function resultDocument(result: OperationResult, cluster: string | null): object
     case "delete":
       return { type, revision, deleted: result.deleted, previous: result.previous.map(itemDocument) };
     case "range":
-      return { type, ...rangeDocument(result, cluster) };
+      return { type, ...rangeDocument(step as RangeQuery, result, cluster) };
     case "transaction":
-      return { type, ...transactionDocument(result, cluster) };
+      return { type, ...transactionDocument(step as Transaction, result, cluster) };
   }
 }
 

@@ -33,6 +33,7 @@ export function answerInSlices(
 
 function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   const result = yield* steps;
+  if (result.type === "ttls") return result;
   const bytes = answerBytes(result);
   const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
   // For a list of leases or of a lease's keys, count the memory of its objects too. Such a list is built in one step,

@@ -21,6 +21,7 @@ import type {
   UnreachablePeer,
   WriteOutcome,
 } from "../../api/service.ts";
+import type { Transaction } from "../../store/transactions/transaction.ts";
 import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Fetch } from "../../engine/calls/http-call.ts";
@@ -305,6 +306,10 @@ export class MemberService<M extends Member = Member> implements Service {
 
   read(_query: Query, _consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
     done(this.#noStore());
+  }
+
+  holdHistory(_transaction: Transaction): () => void {
+    return () => {};
   }
 
   watch(_request: WatchRequest, _reader: WatchReader): Watch {

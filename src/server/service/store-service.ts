@@ -9,6 +9,7 @@ import { StoreMember } from "../../store/member/store-member.ts";
 import { type Result, separateResults } from "../../store/results.ts";
 import type { VersionedAttributes } from "../../store/attributes-table.ts";
 import type { StoreState } from "../../store/store-state.ts";
+import type { Transaction } from "../../store/transactions/transaction.ts";
 import { answerInSlices } from "./answer-in-slices.ts";
 import { takeBackup } from "./take-backup.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
@@ -85,6 +86,12 @@ export class StoreService extends MemberService<StoreMember> {
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }
 
+  override holdHistory(transaction: Transaction): () => void {
+    const { member } = this;
+    if (member === null) return () => {};
+    return member.holdHistory(Math.max(member.state.compactRevision, oldestRead(transaction, this.revision)));
+  }
+
   override async backup(only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
     const member = this.runningMember();
     if (consistency !== "local") await this.ask((done) => member.read(done));
@@ -113,4 +120,13 @@ export class StoreService extends MemberService<StoreMember> {
     this.#stopProtecting();
     super.close();
   }
+}
+
+/** The oldest revision that any range read in the transaction names, or `oldest` if that is lower. */
+function oldestRead({ success, failure }: Transaction, oldest: number): number {
+  for (const step of [...success, ...failure]) {
+    if (step.type === "transaction") oldest = oldestRead(step, oldest);
+    else if (step.type === "range" && step.revision > 0) oldest = Math.min(oldest, step.revision);
+  }
+  return oldest;
 }

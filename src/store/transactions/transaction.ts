@@ -75,3 +75,12 @@ export interface TransactionResult {
   /** One result for each step of the branch that ran. */
   readonly results: readonly OperationResult[];
 }
+
+/** The step that gave the result at `index`. */
+export function stepAt(
+  { success, failure }: Transaction,
+  { succeeded }: Pick<TransactionResult, "succeeded">,
+  index: number,
+): Operation {
+  return (succeeded ? success : failure)[index] as Operation;
+}

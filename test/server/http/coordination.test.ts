@@ -90,7 +90,7 @@ describe("POST /v1/transactions", () => {
     expect((await post(url, "/v1/transactions", request, headers)).body).toMatchObject({
       revision: 2,
       repeated: true,
-      results: [{}, { items: [], count: 1 }],
+      results: [{}, { items: [{ key: "a" }], count: 1 }],
     });
   });
 

@@ -143,6 +143,10 @@ export class FakeService implements Service {
     this.#answer<QueryResult>(() => this.state.answer(query), done);
   }
 
+  holdHistory(): () => void {
+    return () => {};
+  }
+
   archiving(): Archiving {
     const { slot, revision, checksum } = this.state;
     const page = {

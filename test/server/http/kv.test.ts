@@ -229,7 +229,7 @@ describe("the listing", () => {
         { key: "a/2", value: Buffer.from("a/2").toString("base64"), createRevision: 3, modRevision: 3, version: 1 },
       ],
       more: true,
-      cursor: "YS8y",
+      cursor: "YS8y~YTA~6",
     });
     const second = (await json(fetch(`${url}/v1/kv?prefix=a%2F&limit=2&after=a%2F2`))).body as {
       items: { key: string }[];
@@ -281,6 +281,9 @@ describe("the listing", () => {
     "prefix=%ff",
     "cursor=",
     "cursor=a/b",
+    "cursor=YS8y",
+    "cursor=YS8y~~6",
+    "cursor=YS8y~YTA~9999999999999999",
     `after=${"x".repeat(8193)}`,
   ])("refuses %.30s", async (query) => {
     const { url } = await startApi();

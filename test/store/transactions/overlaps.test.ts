@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { overlap, spansOf } from "../../src/etcd/kv/overlaps.ts";
-import { includesKey } from "../../src/store/key-range.ts";
-import { bytesOf } from "../../src/store/key.ts";
-import { finish } from "../../src/store/steps.ts";
+import { overlap, spansOf } from "../../../src/store/transactions/overlaps.ts";
+import { includesKey } from "../../../src/store/key-range.ts";
+import { bytesOf } from "../../../src/store/key.ts";
+import { finish } from "../../../src/store/steps.ts";
 
 test("two spans overlap exactly if their ranges have a key in common", () => {
   const keys = ["\0", "a", "a\0", "ab", "b", "c"].map((key) => bytesOf(key));

@@ -1,11 +1,12 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { readAgain } from "../../src/client/values/read-again.ts";
-import type { RangeResult } from "../../src/store/records.ts";
-import { withoutRecords } from "../../src/store/transactions/result-codec.ts";
-import type { Operation } from "../../src/store/transactions/transaction.ts";
-import { between, del, from, get, key, put, run } from "../etcd/builders.ts";
-import { SynodStore } from "../etcd/synod-store.ts";
+import type { RangeResult } from "../../../src/store/records.ts";
+import { finish } from "../../../src/store/steps.ts";
+import { addRecords } from "../../../src/store/transactions/missing-records.ts";
+import { withoutRecords } from "../../../src/store/transactions/result-codec.ts";
+import type { Operation } from "../../../src/store/transactions/transaction.ts";
+import { between, del, from, get, key, put, run } from "../../etcd/builders.ts";
+import { SynodStore } from "../../etcd/synod-store.ts";
 
 const NAMES = ["\0", "a", "a\0", "b", "c", "d", "e", "f"];
 const name = fc.constantFrom(...NAMES);
@@ -41,10 +42,17 @@ it("the history has all that a transaction read, also between two of its writes"
         for (const each of keys) store.answer(run(put(each, each)));
         const first = store.answer(run(...steps));
         if (first.type !== "transaction") return;
-        const again = await readAgain(
+        const again = await addRecords(
+          {
+            async *chunks(query, convert) {
+              const { items, more } = store.state.answer({ ...query, type: "range" }) as RangeResult;
+              yield { parts: [convert(items)], count: items.length, more };
+            },
+            compute: async (work) => finish(work),
+            reserve: () => {},
+          },
           run(...steps),
-          withoutRecords(first),
-          async (query) => store.state.answer(query) as RangeResult,
+          { ...withoutRecords(first), repeated: true },
         );
         expect(plain(again.results)).toEqual(plain(first.results));
       },

@@ -1,6 +1,6 @@
-import { partialSort } from "../../store/partial-sort.ts";
-import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../../store/key-range.ts";
-import type { Steps } from "../../store/steps.ts";
+import { partialSort } from "../partial-sort.ts";
+import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
+import type { Steps } from "../steps.ts";
 
 /** A key range whose bounds are positions in a sorted list of keys, so that comparing is cheap for long keys too. */
 export interface Span {

@@ -1,0 +1,125 @@
+import type { OutgoingHttpHeaders } from "node:http";
+import type { FastifyReply } from "fastify";
+import { resultLost } from "../../api/refusal.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { limitError } from "../../base/limit-errors.ts";
+import { Job } from "../../net/scheduler/job.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
+import type { RangeItem, RangeResult } from "../../store/records.ts";
+import { findRecords, lacksRecords, type Outcome } from "../../store/transactions/missing-records.ts";
+import { withoutRecords } from "../../store/transactions/result-codec.ts";
+import type { StepRecords } from "../../store/transactions/step-records.ts";
+import {
+  type Operation,
+  type OperationResult,
+  stepAt,
+  type Transaction,
+} from "../../store/transactions/transaction.ts";
+import { type ChunkContext, memberHistory } from "../service/range-chunks.ts";
+import { written } from "./backup-stream.ts";
+import { cursorOf, itemDocument, recordDocument, resultDocument, transactionDocument } from "./record-documents.ts";
+
+/** Returns the JSON of a transaction's result. If that lacks records, it streams the whole result instead. */
+export function respondToTransaction(
+  reply: FastifyReply,
+  transaction: Transaction,
+  outcome: Outcome,
+): object | Promise<void> {
+  const { cluster } = reply.request.client.service.identity();
+  const { repeated } = outcome;
+  if (!lacksRecords(transaction, outcome)) return { ...transactionDocument(transaction, outcome, cluster), repeated };
+  // Drop the records that did fit, so that a slow client keeps none in memory.
+  return stream(reply, transaction, { ...withoutRecords(outcome), repeated }, cluster);
+}
+
+/** Reads each chunk once the client has taken the one before. A late error cuts the connection, and so the JSON. */
+async function stream(
+  reply: FastifyReply,
+  transaction: Transaction,
+  bare: Outcome,
+  cluster: string | null,
+): Promise<void> {
+  using context = contextOf(reply);
+  const headers = { ...reply.getHeaders(), "content-type": "application/json; charset=utf-8" } as OutgoingHttpHeaders;
+  const start = (): FastifyReply["raw"] => (reply.sent ? reply.raw : reply.hijack().raw.writeHead(200, headers));
+  try {
+    const records = await findRecords(memberHistory(context), transaction, { ...bare, repeated: true });
+    // Send text only together with records, so that an error of the first read still gets its own status.
+    const unsent: string[] = [];
+    for await (const piece of jsonOf(transaction, bare, records, cluster)) {
+      if (typeof piece === "string") unsent.push(piece);
+      else if (!(await written(start(), Buffer.from(unsent.splice(0).concat(piece.splice(0)).join(""))))) return;
+    }
+    start().end(unsent.join(""));
+  } catch (error) {
+    if (!reply.sent) throw resultLost(bare, error);
+    reply.raw.destroy();
+  }
+}
+
+function contextOf({ request: { account, client, socket } }: FastifyReply): ChunkContext & Disposable {
+  const job = new Job(taskQueueOf(socket));
+  let reserved = 0;
+  return {
+    job,
+    account,
+    readAndConvert: (query, consistency, convert) =>
+      new Promise((resolve, reject) => {
+        const done = (page: object): void =>
+          page instanceof SynodError ? reject(page) : resolve(convert(page as RangeResult));
+        client.service.read(query, consistency, done, job);
+      }),
+    reserve(bytes) {
+      if (!account.admits(bytes)) throw limitError("memory");
+      reserved += bytes;
+      account.charge(bytes);
+    },
+    [Symbol.dispose]: () => account.charge(-reserved),
+  };
+}
+
+/** JSON in pieces. A list holds the text of a chunk of records, and its reader must empty it. */
+type Pieces = AsyncGenerator<string | string[], void, undefined>;
+
+async function* jsonOf(
+  transaction: Transaction,
+  { results, ...fields }: Omit<Outcome, "repeated">,
+  all: ReadonlyMap<OperationResult, StepRecords>,
+  cluster: string | null,
+): Pieces {
+  yield `${JSON.stringify(fields).slice(0, -1)},"results":[`;
+  for (const [index, result] of results.entries()) {
+    const [step, records] = [stepAt(transaction, fields, index), all.get(result)];
+    if (index > 0) yield ",";
+    if (result.type === "transaction") yield* jsonOf(step as Transaction, result, all, cluster);
+    else if (records === undefined) yield JSON.stringify(resultDocument(step, result, cluster));
+    else yield* jsonOfStep(step, result, records, cluster);
+  }
+  yield "]}";
+}
+
+async function* jsonOfStep(
+  step: Operation,
+  result: OperationResult,
+  records: StepRecords,
+  cluster: string | null,
+): Pieces {
+  const fields = { ...resultDocument(step, result, cluster), items: undefined, previous: undefined, more: undefined };
+  yield JSON.stringify(fields).slice(0, -1);
+  if (result.type === "put") {
+    yield* records.chunks(([item]) => `,"previous":${JSON.stringify(item && recordDocument(item))}`);
+    return yield "}";
+  }
+  const limit = (step.type === "range" && step.limit) || Infinity;
+  let count = 0;
+  let last: RangeItem | undefined;
+  yield `,"${step.type === "range" ? "items" : "previous"}":[`;
+  yield* records.chunks((items) => {
+    const separator = count > 0 ? "," : "";
+    if ((count += items.length) === limit) last ??= items.at(-1);
+    return separator + JSON.stringify(items.map(itemDocument)).slice(1, -1);
+  });
+  if (step.type !== "range") return yield "]}";
+  const cursor = records.more ? cursorOf(step, result.revision, last, cluster) : undefined;
+  yield `],${JSON.stringify({ more: records.more, cursor }).slice(1)}`;
+}

@@ -1,0 +1,94 @@
+import { expect, it } from "vitest";
+import { start } from "../client/start.ts";
+import { kv, runSynod } from "./run-synod.ts";
+
+const DAY_MS = 86_400_000;
+const linesOf = (output: Buffer) =>
+  String(output)
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+const fileOf = (...lines: object[]) =>
+  [...lines, { exportedKeys: lines.length, revision: 0 }].map((line) => `${JSON.stringify(line)}\n`).join("");
+
+/** The second id is among those that the state gives to the leases of keys with a TTL. */
+const GRANTED = ["a", "4000000000000005"];
+
+it.for(GRANTED)("an export brings back a key with a TTL, and only marks one on the lease %s", async (id) => {
+  const { client, url, service } = await start();
+  service.execute({ type: "grantLease", id: BigInt(`0x${id}`), ttlMs: 60_000, nonce: 0, retry: { kind: "none" } });
+  await client.put("k/plain", "1");
+  await client.put("k/process", "2", { lease: id });
+  await client.put("k/trial", "3", { ttlMs: 30 * DAY_MS });
+  const { output, errors } = await kv(url, ["export", "k/"]);
+  expect(linesOf(output)).toEqual([
+    { key: "k/plain", value: "1" },
+    { key: "k/process", value: "2", leased: true },
+    { key: "k/trial", value: "3", ttlMs: 30 * DAY_MS },
+    { exportedKeys: 3, revision: 4 },
+  ]);
+  expect(errors).toMatch(/^Exported 3 keys at revision 4\. An import will skip 1 key /);
+
+  await kv(url, ["del", "--prefix", "k/"]);
+  expect(String((await kv(url, ["import"], output)).output)).toMatch(/^Imported 2 keys\. Skipped 1 key /);
+  const [plain, trial, ...others] = (await client.range("k/")).items;
+  expect([plain, trial, others]).toMatchObject([{ key: "k/plain", lease: null }, { key: "k/trial", value: "3" }, []]);
+  expect(await client.lease(trial?.lease ?? "")).toMatchObject({ lease: { ttlMs: 30 * DAY_MS } });
+});
+
+it("an export keeps a key whose TTL was set again after its revision", async () => {
+  const { client, url } = await start();
+  const { revision } = await client.put("session", "old", { ttlMs: DAY_MS });
+  await client.put("session", "new", { ttlMs: 2 * DAY_MS });
+  const { output } = await kv(url, ["export", "--revision", String(revision)]);
+  expect(linesOf(output)[0]).toEqual({ key: "session", value: "old", ttlMs: 2 * DAY_MS });
+});
+
+it("an import leaves a key on a granted lease alone, even if it appears after the comparison", async () => {
+  const { client, url, service } = await start();
+  const { id } = await client.grantLease({ ttlMs: 60_000 });
+  await client.put("early", "alive", { lease: id });
+  await client.put("session", "old", { ttlMs: DAY_MS });
+  const write = service.write.bind(service);
+  service.write = (command, done) => {
+    service.write = write;
+    void client.put("late", "alive", { lease: id }).then(() => write(command, done));
+  };
+  const file = fileOf(...["early", "late", "other", "session"].map((key) => ({ key, value: "imported" })));
+  const { code, output } = await kv(url, ["import", "--yes"], file);
+  expect([code, String(output)]).toEqual([0, expect.stringMatching(/overwrites 1 key[^]*Imported 2 keys\. Skipped 2/)]);
+  expect((await client.range("")).items).toMatchObject([
+    { key: "early", value: "alive", lease: id },
+    { key: "late", value: "alive", lease: id },
+    { key: "other", value: "imported", lease: null },
+    { key: "session", value: "imported", lease: null },
+  ]);
+});
+
+it("an import asks before a key gains or loses a TTL, but not when it is repeated", async () => {
+  const { client, url } = await start();
+  const [lasting, expiring] = [fileOf({ key: "a", value: "1" }), fileOf({ key: "a", value: "1", ttlMs: DAY_MS })];
+  const codes = [];
+  for (const file of [expiring, expiring, lasting]) codes.push((await kv(url, ["import"], file)).code);
+  await client.put("a", "1");
+  codes.push((await kv(url, ["import"], expiring)).code);
+  expect(codes).toEqual([0, 0, 1, 1]);
+});
+
+it.for([{ ttlMs: 0 }, { ttlMs: 31 * DAY_MS }, { ttlMs: "5000" }, { leased: "yes" }, { ttlMs: DAY_MS, leased: true }])(
+  "an import with %j in a line changes nothing",
+  async (fields) => {
+    const { url, service } = await start();
+    const { errors } = await kv(url, ["import"], fileOf({ key: "a", value: "" }, { key: "b", value: "", ...fields }));
+    expect(errors).toMatch(/^SYNOD_ERR_BAD_REQUEST: Line 2 .*(ttlMs|leased)/);
+    expect(service.state.counts.keys).toBe(0);
+  },
+);
+
+it("synod lease list prints more leases than fit into one answer", async () => {
+  const { url, service } = await start();
+  for (let id = 1n; id <= 10_001n; id++)
+    service.execute({ type: "grantLease", id, ttlMs: 60_000, nonce: 0, retry: { kind: "none" } });
+  const { output, errors } = await runSynod(url, ["lease", "list", "--json"]);
+  expect([new Set(linesOf(output).map(({ id }) => id)).size, errors]).toEqual([10_001, ""]);
+});
