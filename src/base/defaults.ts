@@ -41,6 +41,7 @@ export const DEFAULT_RANGE_LIMIT = 100;
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
 /** The period for which an archive keeps restore points. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
+export const DEFAULT_BACKUP_RETENTION_MS = Number.parseInt(DEFAULT_BACKUP_RETENTION) * 86_400_000;
 /** How much the log grows before a member takes a snapshot. A large state raises this, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /** The size of one file of the WAL. */

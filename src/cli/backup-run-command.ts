@@ -6,7 +6,7 @@ import { checkInChild } from "../backup/archiver/check-in-child.ts";
 import { MAX_ARCHIVE_NAME_CHARS } from "../api/archiving.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { ArchiverClient } from "../backup/archiver/archiver-client.ts";
-import { DEFAULT_BACKUP_RETENTION } from "../base/defaults.ts";
+import { DEFAULT_BACKUP_RETENTION, DEFAULT_BACKUP_RETENTION_MS } from "../base/defaults.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import { LogOutput } from "../server/process/log-output.ts";
@@ -23,7 +23,7 @@ import { connectAdmin } from "./connect.ts";
 const EXIT_MS = 1_000;
 
 interface RunFlags extends EndpointFlags, KeyFlags, ScratchFlags {
-  readonly retention: number;
+  readonly retention?: number;
 }
 
 export function runCommand(): Command {
@@ -31,9 +31,10 @@ export function runCommand(): Command {
     .description("archive every write within seconds, with full backups as needed, until it is stopped")
     .argument("<archive>", "directory or s3:// URL; a directory is created if it does not exist")
     .addOption(
-      new Option("--retention <duration>", "how far back a restore can go; needs a unit, as in 12h or 30d")
-        .argParser(parseRetention)
-        .default(parseRetention(DEFAULT_BACKUP_RETENTION), DEFAULT_BACKUP_RETENTION),
+      new Option(
+        "--retention <duration>",
+        `how far back a restore can go, as in 12h or 30d (default: as before, and at least ${DEFAULT_BACKUP_RETENTION})`,
+      ).argParser(parseRetention),
     )
     .action(run);
 }
@@ -69,7 +70,8 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
   // Use an absolute path, because `synod status` shows the archive's place and name to people on other machines.
   const place = archive.startsWith("s3:") ? archive.replace(/\/+$/, "") : resolve(archive);
   const name = reportable((process.env["SYNOD_ARCHIVE_NAME"] || place).slice(-MAX_ARCHIVE_NAME_CHARS));
-  const options = { archive: place, name, store, members, retentionMs: retention, scratch, say };
+  const kept = { retentionMs: retention ?? DEFAULT_BACKUP_RETENTION_MS, hasDefaultRetention: retention === undefined };
+  const options = { archive: place, name, store, members, ...kept, scratch, say };
   try {
     await new Archiver({ ...options, check: checkInChild, clock: systemClock }, stop.signal).run();
   } finally {

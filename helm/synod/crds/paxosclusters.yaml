@@ -1737,7 +1737,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     retention:
-                      description: The period that stays restorable, in hours or days, such as 36h. The default is 7d.
+                      description: The period that stays restorable, in hours or days, such as 36h. By default, the archive keeps the one that it has, and at least 7d.
                       type: string
                       pattern: ^[1-9][0-9]{0,3}[hd]$
                 restoreFrom:
@@ -1861,7 +1861,7 @@ spec:
                   description: The leader's ballot, such as 7.4821.
                   type: string
                 restoredAccess:
-                  description: The access rules of the backup that the cluster started from. They apply while spec.security.access is not set.
+                  description: The access rules of the backup, or of the earlier PaxosCluster, whose data the cluster has. They apply while spec.security.access is not set.
                   x-kubernetes-list-type: atomic
                   type: array
                   maxItems: 1024

@@ -20,6 +20,7 @@ import { Scrubber } from "../archive/corruption.ts";
 import { mergeSegments } from "../archive/merge-segments.ts";
 import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
+import { recordedRetention, recordRetention } from "../archive/retention.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./archiver-client.ts";
 import { type TimelineWriter, openTimeline } from "./timeline-writer.ts";
@@ -290,7 +291,7 @@ export class Archiver {
    * Prunes, scrubs and merges, once after each inspection. Pruning comes first, because the others may need free space.
    */
   async tidy(): Promise<void> {
-    const { store, members, name, retentionMs, say, clock } = this.#options;
+    const { store, members, name, hasDefaultRetention, say, clock } = this.#options;
     const inspection = this.#untidy;
     if (inspection?.writer !== this.#writer) return;
     const { writer } = inspection;
@@ -298,8 +299,10 @@ export class Archiver {
     await relisting(inspection.catalog, async (catalog) => {
       const own = timelineOf(catalog, writer);
       if (own === undefined) return;
+      const retentionMs = Math.max(this.#options.retentionMs, hasDefaultRetention ? recordedRetention(catalog) : 0);
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
       if (deleted > 0) say(`Deleted ${count(deleted, "expired file")}.`);
+      if (!hasDefaultRetention) await recordRetention(catalog, retentionMs);
       await this.#scrubber
         .step(store, catalog.timelines.flatMap(intactFiles), own, clock.nowMs())
         .finally(() => mergeSegments(store, own));

@@ -39,6 +39,8 @@ export interface ArchiveOptions {
   readonly name: string;
   readonly members: Pick<ArchiverClient, "read" | "backup" | "report">;
   readonly retentionMs: number;
+  /** Nobody gave a retention, so a longer one that the archive has recorded counts. */
+  readonly hasDefaultRetention?: boolean;
   readonly scratch?: string | undefined;
   readonly check: typeof checkInChild;
   readonly clock: Clock;

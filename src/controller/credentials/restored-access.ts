@@ -1,22 +1,19 @@
-// The access rules of a restored backup belong to the data, which outlives a PaxosCluster and its status. So the
-// members' Secret, which stays with the volumes, has a copy of them.
+// Access rules belong to the data, which outlives a PaxosCluster and its status. So the members' Secret, which stays
+// with the volumes, has a copy of them.
 import { parseAccessFile } from "../../security/access/access-file.ts";
 import type { Observed } from "../plan/observed.ts";
-import { clientRules } from "../resource/access.ts";
+import { clientRules, declaredAccess } from "../resource/access.ts";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 
 const COPY_FILE = "restored-access.json";
 
-/**
- * The entry of the members' Secret that keeps a restored backup's access rules; empty if there are none. If the spec
- * overrides those rules, the entry holds the spec's, so that a revoked permission cannot come back.
- */
+/** The entry of the members' Secret that keeps the access rules in force; empty if those are the defaults. */
 export function copyRestoredAccess(cluster: PaxosCluster): Files {
-  return { [COPY_FILE]: cluster.status?.restoredAccess === undefined ? "" : JSON.stringify(clientRules(cluster)) };
+  return { [COPY_FILE]: declaredAccess(cluster) === undefined ? "" : JSON.stringify(clientRules(cluster)) };
 }
 
-/** Gives a recreated PaxosCluster the restored access rules from the members' Secret, unless its volumes are new. */
+/** Gives a recreated PaxosCluster the rules from the members' Secret, unless it has its own, or its volumes are new. */
 export function inheritRestoredAccess(
   cluster: PaxosCluster,
   claims: Observed["claims"],
@@ -27,7 +24,7 @@ export function inheritRestoredAccess(
   // Keep the rules for a stopped cluster without claims, because the user may yet restore its volumes from snapshots.
   const isStopped = cluster.spec.replicas === 0 || cluster.spec.paused === true;
   const getsNewVolumes = !isStopped && claims.every(({ terminating }) => terminating);
-  if (!copy || !isNew || getsNewVolumes) return cluster;
+  if (!copy || !isNew || getsNewVolumes || cluster.spec.security?.access !== undefined) return cluster;
   return { ...cluster, status: { ...cluster.status, restoredAccess: readCopy(copy) } };
 }
 

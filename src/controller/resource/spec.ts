@@ -316,7 +316,7 @@ const backup = object(
       OBJECT_NAME,
     ),
     retention: string(
-      `The period that stays restorable, in hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
+      `The period that stays restorable, in hours or days, such as 36h. By default, the archive keeps the one that it has, and at least ${DEFAULT_BACKUP_RETENTION}.`,
       {
         pattern: "^[1-9][0-9]{0,3}[hd]$",
       },

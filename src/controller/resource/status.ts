@@ -83,7 +83,7 @@ export const status = object(
     leader: string("The current leader. Can be out of date; the ConfigMap NAME-leader is updated sooner."),
     ballot: string("The leader's ballot, such as 7.4821."),
     restoredAccess: list(
-      "The access rules of the backup that the cluster started from. They apply while spec.security.access is not set.",
+      "The access rules of the backup, or of the earlier PaxosCluster, whose data the cluster has. They apply while spec.security.access is not set.",
       accessRule,
       { maxItems: 1024 },
     ),

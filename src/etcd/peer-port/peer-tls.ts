@@ -66,7 +66,10 @@ export class PeerTls {
     return this.#loaded.server;
   }
 
-  /** Applies to new connections. If it rejects, the last valid files stay in use. It also rejects if they expire soon. */
+  /**
+   * Applies to new connections, and closes revoked ones. If it rejects, the last valid files stay in use. It also
+   * rejects if they expire soon.
+   */
   async reload(): Promise<void> {
     this.#loaded = await load(this.#options, this.#policy, this.#loaded);
     const { files, clientFiles } = this.#options;

@@ -31,7 +31,7 @@ export class Site {
     return this.found("b", parseBackup(this.own.backup()).state);
   }
 
-  archiver(cluster = this.own): Archiver {
+  archiver(cluster = this.own, more: Partial<ArchiveOptions> = {}): Archiver {
     const answering = (): ModelCluster => this.next.shift() ?? cluster;
     const members: ArchiveOptions["members"] = {
       read: (after) => answering().service.readLog(after?.end ?? null),
@@ -42,7 +42,7 @@ export class Site {
     };
     const check = async (file: string) => parseBackup(readFileSync(file));
     const options = { archive: "archive", name: "archive", retentionMs: HOUR_MS, say() {}, check, members };
-    return new Archiver({ ...options, store: this.store, clock: this.clock }, new AbortController().signal);
+    return new Archiver({ ...options, store: this.store, clock: this.clock, ...more }, new AbortController().signal);
   }
 
   /** Starts an archiver, which stores the log and takes a full backup if one is due. */

@@ -92,6 +92,14 @@ describe("a recreated PaxosCluster of a cluster with restored access rules", () 
     expect(await recreate(WITH_DATA, { security: {} })).toEqual([OWN, OWN, OWN]);
   });
 
+  it("does the same for rules that only its spec had", async () => {
+    await recreate(/x-bootstrap|secrets/, { security: { access: OWN } });
+    fixture.runPods();
+    await recreate(WITH_DATA, { security: { access: RESTORED } });
+    expect(fixture.cluster.status?.restoredAccess).toBeUndefined();
+    expect(await recreate(WITH_DATA, { security: {} })).toEqual([RESTORED, RESTORED, RESTORED]);
+  });
+
   it("forgets them for good if the volumes are gone", async () => {
     await recreate(/x-bootstrap|secrets/);
     fixture.runPods();

@@ -1,9 +1,10 @@
 import { once } from "node:events";
-import { cpSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { connect, createServer, type Server } from "node:net";
 import { pipeline } from "node:stream";
+import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { importEmptySnapshot } from "../snapshot/import-empty.ts";
 import { CA, issue, PEER, revocationList, ROOT_CA } from "./authority.ts";
@@ -64,6 +65,16 @@ it.each([
   const TLS_HANDSHAKE = 0x16;
   expect(new Set(streams.map(([first]) => first?.[0]))).toEqual(new Set([TLS_HANDSHAKE]));
   expect(Buffer.concat(streams.flat()).includes("top secret")).toBe(false);
+});
+
+it("a peer loses its open link when its certificate is revoked, and only then", async () => {
+  const crl = file(await revocationList(CA, await issue(CA)));
+  const { a } = await startPair({ ...certified(), "peer-crl-file": crl });
+  writeFileSync(crl, await revocationList(CA, await issue(CA)));
+  await pause(2_500);
+  expect(a.log()).not.toContain("link down");
+  writeFileSync(crl, await revocationList(CA, PEER));
+  await expect.poll(() => a.service.status().peers[0]?.link, PATIENCE).not.toBe("up");
 });
 
 it("neither a link nor a call goes to an impostor at a peer's address", async () => {

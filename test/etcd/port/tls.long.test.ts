@@ -48,11 +48,12 @@ test("a common name counts as a user only with --client-cert-auth", async () => 
 });
 
 test("the port refuses other host names, and follows its revocation list", async () => {
-  const { member, flags, put } = prepare();
+  const { member, url, flags, put } = prepare();
   const [stolen, lower] = [await issue("app", "leaf", intermediate), await issue("lower", "ca", intermediate)];
   const crl = member.file("crl", new Uint8Array((await revoke(intermediate, stolen, lower)).rawData));
   await member.start({ ...flags, "client-crl-file": crl, "client-cert-allowed-hostname": "root,app.test" });
-  await put(app);
+  const connected = grpcAt(url, app);
+  await connected.call("KV/Put", { key });
   for (const refused of [admin, stolen, await issue("app", "leaf", lower)])
     await expect(put(refused)).rejects.toThrow();
   await member.logged("none of the allowed host names");
@@ -64,6 +65,7 @@ test("the port refuses other host names, and follows its revocation list", async
   member.file("crl", (await revoke(intermediate, app)).toString("pem"));
   await expect.poll(() => put(stolen), { timeout: 30_000 }).toHaveProperty("header");
   await expect(put(app)).rejects.toThrow();
+  await expect(async () => connected.call("KV/Put", { key })).rejects.toThrow();
 });
 
 test("the port prefers h2, and keeps to the given versions and cipher suites", async () => {
