@@ -2,18 +2,20 @@
 
 /** Matches each string and each number. It captures a number. */
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
-/** Matches all JSON with a long number or an exponent, and little else. Every other number survives. */
-const SUSPECT = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]+[eE])/;
+/** Quick tests that spare most JSON the search. A number without an exponent needs 16 digits to be rounded. */
+const MAY_LOSE_DIGITS = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]+[eE])/;
+const MAY_BE_LARGE = /(?:^|[\s:,[])-?(?:\d{16}|[\d.]+[eE][+\d])/;
 /** This many digits identify any floating-point number, so C's `%.17g` prints no more. */
 const FLOAT_DIGITS = 17;
 
 /** Whether JavaScript would write a number of this JSON back with other digits. */
 export function losesDigits(json: string): boolean {
-  return replaceNumbers(json, isRounded) !== json;
+  return MAY_LOSE_DIGITS.test(json) && replaceNumbers(json, isRounded) !== json;
 }
 
 /** Puts another number in place of each integer that JavaScript would round, such as 9007199254740993. */
 export function replaceRoundedIntegers(json: string): string {
+  if (!MAY_BE_LARGE.test(json)) return json;
   return replaceNumbers(
     json,
     (text) => Math.abs(Number(text)) > Number.MAX_SAFE_INTEGER && isRounded(text) && !isFloat(text),
@@ -22,7 +24,6 @@ export function replaceRoundedIntegers(json: string): string {
 
 /** The replacement is next to the number, so that a schema is likely to accept it too. */
 function replaceNumbers(json: string, test: (text: string) => boolean): string {
-  if (!SUSPECT.test(json)) return json;
   return json.replaceAll(STRING_OR_NUMBER, (match, text?: string) => {
     if (text === undefined || !test(text)) return match;
     return Number.isFinite(Number(text)) ? String(Number(text) * (1 - Number.EPSILON)) : "0";
