@@ -172,6 +172,19 @@ describe("an update of JSON", () => {
     expect(await client.get("a")).toBeNull();
   });
 
+  it("accepts a schema that leaves out a null", async () => {
+    const { client } = await start();
+    const json = client.json<object>(
+      z.object({
+        note: z
+          .string()
+          .nullish()
+          .transform((note) => note ?? undefined),
+      }),
+    );
+    expect((await json.update("a", () => ({ note: null }))).value).toEqual({});
+  });
+
   it("returns what get does, again and again, if the schema trims, coerces and adds defaults", async () => {
     const { client } = await start();
     const json = client.json<object>(

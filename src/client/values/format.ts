@@ -120,7 +120,7 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
       const json = stringify(given, path);
       const value = check(JSON.parse(json), refusing(path));
       const settled = stringify(value, path);
-      if (!contains(JSON.parse(settled), JSON.parse(json), () => true))
+      if (!contains(JSON.parse(settled), JSON.parse(json), (kept, field) => kept !== undefined || field === null))
         throw badValue(key, "would lose a field of the function's result, because the schema drops it");
       if (stringify(check(JSON.parse(settled), refusing(path)), path) === settled) return value;
       throw badValue(
@@ -149,7 +149,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 
 /** Whether `whole` has all fields of `part`, with values that `match`. It may have more, such as a schema's defaults. */
 function contains(whole: unknown, part: unknown, match: (whole: unknown, part: unknown) => boolean): boolean {
-  if (!isObject(part) || !isObject(whole)) return whole !== undefined && match(whole, part);
+  if (!isObject(part) || !isObject(whole)) return match(whole, part);
   return Object.entries(part).every(([name, each]) => contains(whole[name], each, match));
 }
 
