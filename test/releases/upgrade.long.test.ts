@@ -113,6 +113,24 @@ it("secured data stays closed after an update, and the previous release still st
   await expectAnonymousRead(cluster, { allowed: false });
 });
 
+it("the members of the previous release give whole results, and its exports are imported", async () => {
+  const cluster = await MixedCluster.create({ tls: false });
+  await cluster.start(previous);
+  const client = cluster.client(THIS_BUILD);
+  const keys = ["k/1", "k/2", "k/3"];
+  for (const key of keys) await client.put(key, "x".repeat(600_000));
+  await client.put("k/process", "1", { lease: (await client.grantLease({ ttlMs: 600_000 })).id });
+  const file = join(cluster.members.directory, "old.jsonl");
+  writeFileSync(file, (await cluster.run(previous, "kv", "export", "k/")).replace(/^Exported.*$/m, ""));
+  expect(await cluster.run(THIS_BUILD, "kv", "export", "k/p")).toContain('"leased":true');
+
+  const { results } = await client.transaction({ then: [{ delete: { prefix: "k/" }, returnPrevious: true }] });
+  expect(results).toMatchObject([{ previous: [...keys, "k/process"].map((key) => ({ key })) }]);
+  expect(await cluster.run(THIS_BUILD, "kv", "import", file)).toBe("Imported 3 keys.");
+  await client.put("trial", "1", { ttlMs: 600_000 });
+  await expect(cluster.run(THIS_BUILD, "kv", "export", "trial")).rejects.toThrow("SYNOD_ERR_UPDATING");
+});
+
 it("members of both releases keep their links and their leader while the cluster key is replaced", async () => {
   const { cluster, client } = await startPrevious(true);
   const { members, security } = cluster;

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parseAccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
-import { authorizeCommand } from "../../../src/server/gate/authorize.ts";
+import { authorizeCommand, authorizeQuery } from "../../../src/server/gate/authorize.ts";
 import { Permissions } from "../../../src/server/gate/permissions.ts";
 import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
@@ -36,6 +36,14 @@ describe("permissions", () => {
     const transaction = nest({ success: [nest({ failure: [step] })] });
     return authorizeCommand(permissions, { type: "transaction", transaction, retry: { kind: "none" } });
   };
+
+  it("show the TTLs only of keys that may be read", () => {
+    const judged = [
+      ["b", "r"],
+      ["b", "x", "r"],
+    ].map((keys) => authorizeQuery(permissions, { type: "ttls", keys: keys.map(bytes) }));
+    expect(judged).toEqual([null, { action: "read", key: bytes("x") }]);
+  });
 
   it("never cover a range that has a key outside the prefix", () => {
     const any = fc.array(fc.constantFrom(0, 0x61, 0x62, 0x63, 0xff), { maxLength: 2 }).map((list) => Buffer.from(list));
