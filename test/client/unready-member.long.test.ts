@@ -16,8 +16,6 @@ const TTL = { ttlMs: 20_000 };
 interface Fault {
   readonly leader: string;
   readonly proxy?: StartProxy;
-  /** Whether the member still delivers changes, only late. A client notices that only if it also makes calls. */
-  readonly lags?: boolean;
   /** Begins the fault. `healthy` is a client of the other members. Resolves with a function that ends the fault. */
   inject(cluster: TestCluster, healthy: SynodClient): Promise<() => unknown>;
 }
@@ -32,7 +30,6 @@ function farBehind(): Fault {
   const [slow, fast] = [new SlowNetwork(), new SlowNetwork()];
   return {
     leader: "n2",
-    lags: true,
     proxy: (target, from, to) => ([from, to].includes(VICTIM) ? slow : fast).proxy(target),
     async inject(_cluster, healthy) {
       slow.conditions = { roundTripMs: 0, mbitPerSecond: 1.6 };
@@ -42,11 +39,25 @@ function farBehind(): Fault {
   };
 }
 
+/** The delay grows so gradually that no heartbeat seems to be missing. */
+function delayed(): Fault {
+  const [slow, fast] = [new SlowNetwork(), new SlowNetwork()];
+  return {
+    leader: "n2",
+    proxy: (target, from, to) => ([from, to].includes(VICTIM) ? slow : fast).proxy(target),
+    async inject() {
+      const stop = slow.growDelay(40_000);
+      return () => (stop(), [slow, fast].forEach((network) => network.close()));
+    },
+  };
+}
+
 const FAULTS: Readonly<Record<string, () => Fault>> = {
   "is cut off as a follower": () => cutOff("n2"),
   "is cut off as the leader": () => cutOff(VICTIM),
   "has a hung disk": () => ({ leader: "n2", inject: (cluster) => blockSyncs(cluster.node(VICTIM).pid as number) }),
   "is far behind": farBehind,
+  "hears its leader ever later": delayed,
 };
 
 /** One address whose new connections reach the members in turn, `VICTIM` first. `onDial` is called for each. */
@@ -69,17 +80,15 @@ interface Scene {
   readonly healthy: SynodClient;
   /** A key that no other user has. */
   readonly key: string;
-  readonly fault: Fault;
   /** Tells the test that the fault may begin, and resolves once `VICTIM` says that it is not ready. */
   readonly untilFault: () => Promise<void>;
   /** Resolves once a lease that nobody has renewed since the fault has expired. */
   readonly ttlPassed: Promise<void>;
 }
 
-async function putAfterFault({ client, healthy, key, fault, untilFault }: Scene): Promise<void> {
+async function putAfterFault({ healthy, key, untilFault }: Scene): Promise<void> {
   await untilFault();
   await healthy.put(key, "new");
-  if (fault.lags === true) await client.get(key);
 }
 
 /** Expects that the request after the first refusal reaches a member that serves, on one kept HTTP connection. */
@@ -127,6 +136,16 @@ const USERS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const mirror = await scene.client.mirror(scene.key);
     await putAfterFault(scene);
     await until("the mirror has the change", async () => (mirror.get(scene.key) === "new" ? null : "it has not"));
+    await until("the mirror is current", async () => (mirror.isCurrent ? null : "it is not"));
+    expect((await scene.client.status()).name).not.toBe(VICTIM);
+  },
+  async "an observer of a leader"({ client, healthy, key, untilFault }) {
+    const leaders = client.watchLeader(key);
+    expect((await leaders.next()).value).toBeNull();
+    const next = leaders.next();
+    await untilFault();
+    expect((await healthy.withLock(key, () => next, { ...TTL, value: "new" })).value).toMatchObject({ value: "new" });
+    expect((await client.status()).name).not.toBe(VICTIM);
   },
   async "a held lock"({ client, key, untilFault, ttlPassed }) {
     const hold = async ({ client: fenced }: HeldLock<string>): Promise<void> => {
@@ -199,7 +218,7 @@ async function runUsers(cluster: TestCluster, fault: Fault): Promise<void> {
       failures.set(key, "it still waits");
       const waits = Promise.withResolvers<void>();
       const untilFault = (): Promise<void> => (waits.resolve(), failed.promise);
-      const done = use({ client, endpoints, healthy, key, fault, untilFault, ttlPassed: ttlPassed.promise });
+      const done = use({ client, endpoints, healthy, key, untilFault, ttlPassed: ttlPassed.promise });
       void done.then(
         () => failures.delete(key),
         (error: unknown) => failures.set(key, String(error)),

@@ -52,7 +52,8 @@ export class Components {
   constructor(context: Context, status: MemberStatus, install: (handle: SnapshotHandle) => Promise<void>) {
     this.#context = context;
     this.reads = new ReadRouter(context);
-    this.health = new MemberHealth(context, status);
+    this.latency = new LatencyMeter(context);
+    this.health = new MemberHealth(context, status, this.latency);
     this.memory = new MemoryQuota(context);
     this.snapshots = new MemberSnapshots(context, {
       install,
@@ -76,7 +77,6 @@ export class Components {
     this.time = new LogTimeAnnouncer(context, this.writes);
     this.upgrade = new VersionUpgrade(context, this.admission, this.states);
     this.membership = new MemberRequests(context, this.health);
-    this.latency = new LatencyMeter(context);
     this.logServer = new LogServer(context, (error) => {
       this.repair.found(error);
       // Reading the WAL for a lagging peer failed, and may fail again. Take a snapshot that the peer can fetch instead.

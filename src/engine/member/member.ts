@@ -426,6 +426,11 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return [...(this.memory.exhausted ? [NO_SPACE.memory] : []), ...(disk ? [NO_SPACE.disk] : [])];
   }
 
+  /** Whether this member's state may be many seconds old, although it hears a leader. */
+  get lags(): boolean {
+    return this.#components.health.lags;
+  }
+
   get problem(): Problem | null {
     return this.#components.health.problem();
   }

@@ -38,6 +38,15 @@ export class SlowNetwork {
     return (server.address() as AddressInfo).port;
   };
 
+  /** Lets the round trip grow by 2 s each second, up to `mostMs`. Returns a function that stops the growth. */
+  growDelay(mostMs: number): () => void {
+    const grow = (): void => {
+      this.conditions = { ...this.conditions, roundTripMs: Math.min(mostMs, this.conditions.roundTripMs + 40) };
+    };
+    const timer = setInterval(grow, 20);
+    return () => clearInterval(timer);
+  }
+
   close(): void {
     for (const server of this.#servers) server.close();
     for (const socket of this.#sockets) socket.destroy();

@@ -40,6 +40,11 @@ export class Lag {
 
   /** The lag in milliseconds; Infinity if it is not known. */
   ms(nowMs: number): number {
-    return Math.max(this.#tookMs, this.#target === null ? 0 : nowMs - this.#sinceMs);
+    return this.isKnown ? this.leastMs(nowMs) : Infinity;
+  }
+
+  /** The lag that is certain, also before the first target is reached. */
+  leastMs(nowMs: number): number {
+    return Math.max(this.isKnown ? this.#tookMs : 0, this.#target === null ? 0 : nowMs - this.#sinceMs);
   }
 }

@@ -1,7 +1,7 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Context } from "../context.ts";
 
-type Needs = Pick<Context, "self" | "parts" | "clock" | "core" | "peers">;
+type Needs = Pick<Context, "self" | "parts" | "clock" | "awake" | "core" | "peers">;
 
 /** How many latency samples are kept, about one a second. So a slow period stops affecting timeouts within seconds. */
 const WINDOW = 8;
@@ -11,8 +11,10 @@ const SYNC_PERIOD_MS = 1_000;
 const PING_LOST_MS = 5_000;
 
 interface Link {
-  /** When the unanswered ping was sent; null if there is none. */
+  /** When the unanswered ping that measures the round trip was sent; null if there is none. */
   pingedAtMs: number | null;
+  /** The `AwakeTime` of the newest answered ping. All urgent messages that the peer had sent by then have arrived. */
+  heardMs: number;
   readonly roundTripsMs: number[];
 }
 
@@ -36,7 +38,7 @@ export class LatencyMeter {
   }
 
   linkUp(peer: MemberId): void {
-    const link = { pingedAtMs: null, roundTripsMs: [] };
+    const link = { pingedAtMs: null, heardMs: this.#context.awake.awakeMs, roundTripsMs: [] };
     this.#links.set(peer, link);
     this.#ping(peer, link);
   }
@@ -45,16 +47,21 @@ export class LatencyMeter {
     this.#links.delete(peer);
   }
 
-  /** Pings each linked peer whose last ping was answered or is lost. Call this once a second. */
+  /** Pings each linked peer. Call this once a second. */
   tick(): void {
-    for (const [peer, link] of this.#links)
-      if (link.pingedAtMs === null || this.#context.clock.nowMs() - link.pingedAtMs >= PING_LOST_MS)
-        this.#ping(peer, link);
+    for (const [peer, link] of this.#links) this.#ping(peer, link);
+  }
+
+  /** How old the news from `peer` may be: the age of the newest ping that it has answered. 0 without a link. */
+  ageMs(peer: MemberId): number {
+    const { awakeMs } = this.#context.awake;
+    return awakeMs - (this.#links.get(peer)?.heardMs ?? awakeMs);
   }
 
   #ping(peer: MemberId, link: Link): void {
-    link.pingedAtMs = this.#context.clock.nowMs();
-    this.#context.peers.send(peer, { type: "ping", id: idOf(link.pingedAtMs) });
+    const nowMs = this.#context.clock.nowMs();
+    if (link.pingedAtMs === null || nowMs - link.pingedAtMs >= PING_LOST_MS) link.pingedAtMs = nowMs;
+    this.#context.peers.send(peer, { type: "ping", id: idOf(nowMs) });
   }
 
   handlePing(from: MemberId, id: number): void {
@@ -63,7 +70,10 @@ export class LatencyMeter {
 
   handlePong(from: MemberId, id: number, syncMicroseconds: number): void {
     const link = this.#links.get(from);
-    if (link === undefined || link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
+    if (link === undefined) return;
+    const ageMs = Math.abs(idOf(this.#context.clock.nowMs()) - id);
+    link.heardMs = Math.max(link.heardMs, this.#context.awake.awakeMs - ageMs);
+    if (link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
     const tookMs = toMicrosecond(this.#context.clock.nowMs() - link.pingedAtMs);
     addSample(link.roundTripsMs, tookMs);
     this.#context.parts.observer.roundTrip?.(from, tookMs / 1_000);

@@ -5,6 +5,7 @@ import type { CoreStatus } from "../../../paxos/core.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { Lag } from "./lag.ts";
+import type { LatencyMeter } from "./latency-meter.ts";
 import type { HealthReport } from "../peers/health-report.ts";
 import { type MemberStatus, type Problem, isLive } from "../status.ts";
 import type { Context } from "../context.ts";
@@ -37,6 +38,7 @@ interface Peer {
 export class MemberHealth {
   readonly #context: Needs;
   readonly #status: Transitions;
+  readonly #latency: LatencyMeter;
   /**
    * The lag of this member's state behind the cluster's. Measured in `AwakeTime`, so that a pause of the process is not
    * mistaken for lag.
@@ -46,8 +48,9 @@ export class MemberHealth {
   readonly #peers = new Map<MemberId, Peer>();
   #told: Omit<HealthReport, "hears"> | null = null;
 
-  constructor(context: Needs, status: Transitions) {
+  constructor(context: Needs, status: Transitions, latency: LatencyMeter) {
     this.#context = context;
+    this.#latency = latency;
     this.#status = status;
   }
 
@@ -80,7 +83,20 @@ export class MemberHealth {
   }
 
   get #isBehind(): boolean {
-    return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs;
+    return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs || this.lags;
+  }
+
+  /**
+   * Whether this member's state may be many seconds old. `#lag` alone cannot tell, because it rests on messages that a
+   * link may have delayed. For the same reason, a leader may not have heard yet that it was replaced.
+   */
+  get lags(): boolean {
+    const { self, core, awake } = this.#context;
+    const patienceMs = this.#patienceMs;
+    const isPrompt = (peer: MemberId): boolean => this.#latency.ageMs(peer) < patienceMs;
+    if (this.#lag.leastMs(awake.awakeMs) >= patienceMs) return true;
+    if (!core.leads) return !isPrompt(core.leader ?? self);
+    return !isQuorum(core.configuration, isPrompt);
   }
 
   get #patienceMs(): number {

@@ -7,6 +7,8 @@ import type { Slot } from "../../../paxos/ids.ts";
 import type { StoreState } from "../../store-state.ts";
 import { WatchHub } from "./watch-hub.ts";
 
+const LAGS = "This member lags behind the cluster, so it serves no watches. Ask another member.";
+
 export interface WatchOptions {
   /**
    * Schedules the work of watches for later, so that it alternates with client requests. Default: the clock's `defer`.
@@ -64,8 +66,8 @@ export class MemberWatches extends WatchHub {
   }
 
   /**
-   * Why watches are not served at the moment; null when they are. A member that is cut off must not look like one whose
-   * keys are not changing (rule 24, watches without gaps).
+   * Why watches are not served at the moment; null when they are. A member that is cut off or lags must not look like
+   * one whose keys are not changing (rule 24, watches without gaps).
    */
   #refusal(): SynodError | null {
     const { awakeMs, electionMs } = this.#member;
@@ -73,7 +75,7 @@ export class MemberWatches extends WatchHub {
     if (refusal !== null) return refusal;
     if (this.#member.core.status().inContact) this.#contactMs = awakeMs;
     else if (awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
-    return null;
+    return this.#member.lags ? new SynodError("SYNOD_ERR_STARTING", LAGS) : null;
   }
 
   override tick(): void {

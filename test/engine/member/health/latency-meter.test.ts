@@ -10,6 +10,7 @@ const [SELF, PEER] = [memberIdOf(1), memberIdOf(2)];
 
 class Bench {
   nowMs = 0;
+  readonly awake = { awakeMs: 0 };
   readonly sent: PeerMessage[] = [];
   readonly measured = new Map<MemberId, Latency>();
   readonly meter = new LatencyMeter(
@@ -17,6 +18,7 @@ class Bench {
       self: SELF,
       parts: { observer: {} },
       clock: { nowMs: () => this.nowMs },
+      awake: this.awake,
       peers: { send: (_to, message) => this.sent.push(message) > 0 },
       core: { step: (input) => input.type === "latency" && this.measured.set(input.member, input.latency) },
     })),
@@ -60,15 +62,24 @@ describe("the latency meter", () => {
     expect(bench.pongs(1, 1, 1, 1, 1, 1, 1)).toBe(1);
   });
 
-  it("keeps one ping open, replaces a lost one, and ignores the answer to that", () => {
+  it("times one ping at a time, replaces a lost one, and ignores the answer to that", () => {
     const bench = new Bench();
     for (bench.nowMs = 1_000; bench.nowMs <= 5_000; bench.nowMs += 1_000) bench.meter.tick();
-    expect(bench.sent).toEqual([
-      { type: "ping", id: 0 },
-      { type: "ping", id: 5_000 },
-    ]);
+    expect(bench.sent).toEqual([0, 1_000, 2_000, 3_000, 4_000, 5_000].map((id) => ({ type: "ping", id })));
+    bench.meter.handlePong(PEER, 4_000, 0);
     bench.meter.handlePong(PEER, 0, 0);
     expect(bench.measured.has(PEER)).toBe(false);
+  });
+
+  it("dates a peer's news by the newest ping that it has answered, and leaves out pauses of the process", () => {
+    const bench = new Bench();
+    bench.nowMs = bench.awake.awakeMs = 20_000;
+    for (const id of [3_000, 2_000]) bench.meter.handlePong(PEER, id, 0);
+    expect(bench.meter.ageMs(PEER)).toBe(17_000);
+    bench.meter.handlePong(PEER, 19_900, 0);
+    bench.nowMs += 60_000;
+    bench.meter.handlePong(PEER, 20_000, 0);
+    expect(bench.meter.ageMs(PEER)).toBe(100);
   });
 
   it("follows a slow sync at once, tells its peers, and forgets it within ten seconds", () => {

@@ -162,6 +162,17 @@ describe("a follower that is behind", () => {
   });
 });
 
+it("a leader whose news from its followers is ever older lags, and so do they", async () => {
+  const cluster = new HealthCluster(3);
+  const [leader] = await cluster.elect();
+  for (; cluster.latencyMs < 4_000; cluster.latencyMs += 10) await cluster.pass(50);
+  expect(memberOf(leader).leads).toBe(true);
+  expect(cluster.computers.map((computer) => memberOf(computer).lags)).toEqual([true, true, true]);
+  cluster.latencyMs = 0.2;
+  await cluster.pass(15_000);
+  expect(cluster.computers.map(healthOf)).toEqual([READY, READY, READY]);
+});
+
 describe("slow is not down: all members stay ready", () => {
   async function expectReadyThroughout(cluster: HealthCluster): Promise<void> {
     for (let round = 0; round < 20; round++) {

@@ -36,10 +36,13 @@ async function startMember(): Promise<LoneMember> {
 }
 
 /** Lets time pass in steps that a member counts in full. */
-async function passes(lone: LoneMember, ms: number, hearsLeader: boolean): Promise<void> {
+async function passes(lone: LoneMember, ms: number, hearsLeader: boolean, getsPongs = hearsLeader): Promise<void> {
   for (let passed = 0; passed < ms; passed += 25) {
     if (hearsLeader) await hear(lone, 1);
     await lone.passes(25);
+    lone.member.durable(lone.records.length);
+    const id = lone.sent.findLast((message) => message.type === "ping")?.id ?? 0;
+    if (getsPongs) await lone.receive({ type: "pong", id, syncMicroseconds: 0 });
   }
 }
 
@@ -93,6 +96,30 @@ describe("a member ends its watches (rule 24, watches without gaps)", () => {
     expect(codes).toEqual(["SYNOD_ERR_NO_LEADER"]);
     expect(() => watch(lone)).toThrow(expect.objectContaining({ code: "SYNOD_ERR_NO_LEADER" }));
     await passes(lone, 50, true);
+    expect(watch(lone)).toEqual([]);
+  });
+
+  it("when its leader's messages arrive 5 s late, and is not ready until they are on time again", async () => {
+    const lone = await startMember();
+    const codes = watch(lone);
+    await passes(lone, 3_500, true, false);
+    expect([codes, lone.member.problem]).toEqual([[], null]);
+    await passes(lone, 2_000, true, false);
+    expect([codes, lone.member.problem]).toEqual([["SYNOD_ERR_STARTING"], "behind"]);
+    expect(() => watch(lone)).toThrow(/lags/);
+    await passes(lone, 1_100, true);
+    expect([watch(lone), lone.member.problem]).toEqual([[], null]);
+  });
+
+  it("when it has lacked a chosen entry for 5 s", async () => {
+    const lone = await startMember();
+    const codes = watch(lone);
+    await hear(lone, 2);
+    await passes(lone, 4_000, true);
+    expect(codes).toEqual([]);
+    await passes(lone, 1_500, true);
+    expect(codes).toEqual(["SYNOD_ERR_STARTING"]);
+    await learn(lone, 2, { kind: "commands", origin: BALLOT, commands: [put("a", "1")] });
     expect(watch(lone)).toEqual([]);
   });
 
