@@ -40,6 +40,11 @@ export class ClusterChoice {
     return this.#id;
   }
 
+  /** Whether the client has met a ready member of another cluster, and `takes` has accepted no member since. */
+  get isUndecided(): boolean {
+    return this.#offers !== null;
+  }
+
   /** Call this for each attempt to connect. */
   attempted(): void {
     this.#attempts += 1;

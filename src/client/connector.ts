@@ -11,6 +11,8 @@ import { ReadinessCheck } from "./readiness-check.ts";
 
 /** The pause after a connection has failed. If all endpoints are slow, it grows with their connect timeouts. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };
+/** The same while the client still has a connection, and only looks for a better member. */
+const SEARCH_BACK_OFF = { ...BACK_OFF, mostMs: 1_000 };
 /** How long a member may stay silent after a ping. A slow handshake shows a slow link, and raises this timeout. */
 const SILENCE = { firstMs: 1_000, mostMs: 4_000 };
 export const PROBE_INTERVAL_MS = SILENCE.firstMs / PROBES_PER_PING;
@@ -46,14 +48,16 @@ interface Attempt {
   /** The index of its endpoint. */
   readonly index: number;
   readonly startMs: number;
-  /** Whether it only seeks a ready member in place of the current one. If it fails, the client stays where it is. */
-  readonly isOptional: boolean;
 }
+
+/** Why the client wants to leave a member that it is still connected to, from the mildest to the gravest. */
+const CAUSES = ["isNotReady", "refuses", "stops"] as const;
+type Cause = (typeof CAUSES)[number];
 
 /**
  * Keeps a connection to one of several endpoints, and fails over to the next one when it breaks. If an endpoint is slow
- * to connect, tries the next ones in parallel, and uses the first connection that opens. It also leaves a member that
- * cannot serve, such as one that is cut off from its peers, as soon as it finds a ready one.
+ * to connect, tries the next ones in parallel, and uses the first connection that opens. It leaves a member that cannot
+ * serve by the same attempts, and keeps using that member until one of them finds a better one.
  */
 export class Connector {
   readonly #urls: readonly string[];
@@ -74,6 +78,10 @@ export class Connector {
   #chosen: ClientConnection | null = null;
   /** The check of the member behind `#chosen`. */
   #readiness: ReadinessCheck | null = null;
+  /** Why the client wants to leave that member; null if it does not. */
+  #cause: Cause | null = null;
+  /** How many more endpoints to try before the client stays with that member for now. */
+  #triesLeft = 0;
   /** The attempts in progress. */
   readonly #opening = new Map<ClientConnection, Attempt>();
   /** How long the next attempt at each endpoint may take. */
@@ -111,23 +119,18 @@ export class Connector {
   }
 
   /**
-   * Call this if the member is not serving requests. New requests go to the next endpoint; outstanding ones can still
-   * be answered. With a single endpoint, new requests stay until a new connection reaches a ready member, such as
-   * through a load balancer.
+   * Tries each other endpoint once, or the only one again, which may be a load balancer. Requests keep using
+   * `connection` until another has opened. If none does, the next refusal or readiness check begins another search.
    */
-  abandon(connection: ClientConnection): void {
-    if (connection !== this.#chosen) return;
-    if (this.#urls.length === 1) return this.#readiness?.refused();
-    this.#chosen = null;
-    this.lastFailure = `${connection.url}: the member serves no requests`;
-    connection.retire();
-    this.#skipEndpointOf(connection);
-    this.#connectLater();
-  }
-
-  /** Keeps the next attempt away from the member that the client wants to leave, if there is another endpoint. */
-  #skipEndpointOf({ url }: ClientConnection): void {
-    if (this.#urls[this.#next % this.#urls.length] === url) this.#next += 1;
+  leave(connection: ClientConnection, cause: Cause): void {
+    if (connection !== this.current || this.#closed) return;
+    if (CAUSES.indexOf(cause) >= CAUSES.indexOf(this.#cause ?? cause)) this.#cause = cause;
+    // Refusals can come by the thousand, so they wait for the last search and for the back-off.
+    if (cause === "refuses" && this.#triesLeft > 0) return;
+    this.#triesLeft = this.#cause === "stops" ? Infinity : Math.max(1, this.#urls.length - 1);
+    if (this.#urls[this.#next % this.#urls.length] === connection.url) this.#next += 1;
+    if (cause === "refuses") this.#connectLater();
+    else this.#connect();
   }
 
   /** Closes each connection after its last response, or after `graceMs` at most. */
@@ -143,21 +146,23 @@ export class Connector {
     cancelCut();
   }
 
+  /** Whether the client needs a new connection, or still has endpoints to try for a better member. */
+  get #isSearching(): boolean {
+    return this.current === null || this.#triesLeft > 0;
+  }
+
   #connect(): void {
+    this.#cancelDelay();
+    if (!this.#isSearching) return;
     // Postpone a parallel connection attempt while no call or watch is open. Attempts that always overlap would keep an
     // idle process from exiting.
-    if (this.#opening.size > 0 && !this.#owner.isNeeded()) {
-      this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
-      return;
-    }
-    this.#dial({ isOptional: false });
-    this.#cancelDelay();
+    if (this.#opening.size === 0 || this.#owner.isNeeded()) this.#dial();
     if (this.#opening.size < this.#urls.length)
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
   }
 
   /** Starts one attempt to connect, at the next endpoint. */
-  #dial({ isOptional }: Pick<Attempt, "isOptional">): void {
+  #dial(): void {
     // Each endpoint gets one attempt at a time, so that a silent one cannot crowd out the others.
     const busy = Array.from(this.#opening.values(), ({ index }) => index);
     if (busy.length === this.#urls.length) return;
@@ -165,44 +170,45 @@ export class Connector {
     const index = this.#next++ % this.#urls.length;
     const handshakeTimeoutMs = this.#limitsMs[index] as number;
     this.#cluster.attempted();
+    this.#triesLeft -= 1;
     const connection: ClientConnection = new ClientConnection(
       this.#urls[index] as string,
       {
         onOpen: () => this.#opened(connection),
-        onLeaving: () => this.#replace(connection),
+        onLeaving: () => this.leave(connection, "stops"),
         onRefused: this.#owner.onRefused,
         onClose: (reason) => this.#lost(connection, reason),
       },
       { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },
     );
-    this.#opening.set(connection, { index, startMs: this.#clock.nowMs(), isOptional });
+    this.#opening.set(connection, { index, startMs: this.#clock.nowMs() });
     this.#all.add(connection);
-  }
-
-  /** Starts to open a replacement for `connection`. Calls keep using the old connection until the new one is open. */
-  #replace(connection: ClientConnection): void {
-    if (connection === this.#chosen && !this.#closed) this.#connect();
   }
 
   /** Acts on the answer of the member behind `connection` to its `ReadinessCheck`. */
   #readinessAnswered(connection: ClientConnection, isReady: boolean): void {
     if (connection !== this.current || this.#closed) return;
+    // The answer counts like a greeting, so that an election is not added to the next one as time without a cluster.
+    this.#cluster.takes({ cluster: this.#cluster.id, isReady });
     if (isReady) {
       // Close the earlier connections that still hold up requests, so that the client repeats those requests here.
       for (const old of this.#all)
         if (old !== connection && old.isOverdue) old.cut("the client moved to another member");
-    } else if (this.#opening.size === 0 || this.#owner.isNeeded()) {
-      // Dial even if no call is open, because one with a short timeout has ended by now, and the next would fail too.
-      // But then let no attempts overlap, which would keep an idle process from exiting.
-      this.#skipEndpointOf(connection);
-      this.#dial({ isOptional: true });
+    } else {
+      // Search even if no call is open, because one with a short timeout has ended by now, and the next would fail too.
+      this.leave(connection, "isNotReady");
     }
     this.#owner.onCanSend();
   }
 
-  /** Whether `connection` is an attempt that the client can do without, because its current connection is still open. */
-  #isOptional(connection: ClientConnection): boolean {
-    return this.#opening.get(connection)?.isOptional === true && this.current !== null;
+  /**
+   * Whether the member behind a new connection is better than the present one. One that is not ready may still serve,
+   * as a learner does. So it beats one that refuses, unless it may be the same member.
+   */
+  #isBetter({ url, greeting }: ClientConnection): boolean {
+    const { current } = this;
+    if (current === null || greeting.isReady || this.#cause === "stops") return true;
+    return this.#cause === "refuses" && url !== current.url;
   }
 
   /** Returns how long the attempt took, or null if it had ended before. */
@@ -216,13 +222,14 @@ export class Connector {
   }
 
   #opened(connection: ClientConnection): void {
-    if (this.#isOptional(connection) && !connection.greeting.isReady) return connection.cut("the member is not ready");
+    this.#denials = 0;
+    if (!this.#isBetter(connection)) return connection.cut("the member is not ready");
     if (!this.#cluster.takes(connection.greeting))
       return connection.cut("the member does not serve this client's cluster");
     this.#silenceMs = nextLimitMs(SILENCE, this.#endAttempt(connection) ?? 0);
     if (this.#closed) return;
     this.#cancelDelay();
-    this.#denials = 0;
+    [this.#cause, this.#triesLeft] = [null, 0];
     this.#wasAdmitted = true;
     const replaced = this.#chosen;
     this.#chosen = connection;
@@ -239,7 +246,7 @@ export class Connector {
   }
 
   #connectLater(): void {
-    if (this.#closed) return;
+    if (this.#closed || !this.#isSearching) return;
     if (!this.#isDown && this.#chosen === null)
       this.#owner.events.emit("disconnected", new SynodError("SYNOD_ERR_UNREACHABLE", `${this.lastFailure}.`));
     this.#isDown = this.#chosen === null;
@@ -253,15 +260,15 @@ export class Connector {
   #delayMs(): number {
     if (this.#attempts === 0 && this.#urls.length > 1) return 0;
     const slowness = Math.min(...this.#limitsMs) / DEFAULT_HANDSHAKE_TIMEOUT_MS;
-    return slowness * backOffMs(BACK_OFF, this.#attempts + 1, this.#clock.random());
+    const bounds = this.current === null ? BACK_OFF : SEARCH_BACK_OFF;
+    return slowness * backOffMs(bounds, this.#attempts + 1, this.#clock.random());
   }
 
   #lost(connection: ClientConnection, reason: string): void {
     this.#all.delete(connection);
-    const wasOptional = this.#isOptional(connection);
     const wasOpening = this.#endAttempt(connection) !== null;
     const wasChosen = connection === this.#chosen;
-    if ((wasOpening && !wasOptional) || wasChosen) {
+    if (wasOpening || wasChosen) {
       this.lastFailure = `${connection.url}: ${reason}`;
       if (wasChosen) this.#chosen = null;
       else if (!this.#closed) this.#compareClusters(connection);
@@ -289,18 +296,26 @@ export class Connector {
   /**
    * Counts a denial of access, and reports repeated ones. Once the client has been admitted, a refused token or upgrade
    * counts as an outage instead, which watches and locks survive: the token's renewal may just be late, and a proxy may
-   * soon be fixed.
+   * soon be fixed. A client that is kept from leaving its member then only warns.
    */
   #denied(error: SynodError): void {
-    if (this.#wasAdmitted && ["SYNOD_ERR_UNAUTHENTICATED", "SYNOD_ERR_NO_UPGRADE"].includes(error.code)) return;
-    this.#denials += 1;
-    if (this.#denials >= this.#urls.length + EXTRA_DENIALS) this.#owner.onDenied(error);
+    const surplus = ++this.#denials - this.#urls.length - EXTRA_DENIALS;
+    if (this.#wasAdmitted && ["SYNOD_ERR_UNAUTHENTICATED", "SYNOD_ERR_NO_UPGRADE"].includes(error.code)) {
+      if (surplus === 0 && this.current !== null) this.#owner.events.warn(error);
+    } else if (surplus >= 0 && this.current === null) {
+      this.#owner.onDenied(error);
+    } else if (surplus >= 0) {
+      // The present member cannot serve, and may have stale rules. Connect afresh, so that its requests learn the cause.
+      this.#denials = 0;
+      this.current?.cut("the other members deny access");
+    }
   }
 
   #probe(): void {
     for (const connection of this.#all) connection.probe(this.#silenceMs / PROBE_INTERVAL_MS);
     // Count the requests on earlier connections too. They wait until the current member is known to be ready.
-    if (this.current !== null) this.#readiness?.probe([...this.#all].some(({ isOverdue }) => isOverdue));
+    const isOverdue = [...this.#all].some((connection) => connection.isOverdue);
+    if (this.current !== null) this.#readiness?.probe(isOverdue || this.#cluster.isUndecided);
     if (this.current === null && this.#owner.isNeeded() && (this.#waitedMs += PROBE_INTERVAL_MS) === WARN_AFTER_MS) {
       const message = `No member of the synod cluster answers. The client keeps trying. ${this.lastFailure}.`;
       this.#owner.events.warn(new SynodError("SYNOD_ERR_UNREACHABLE", message));

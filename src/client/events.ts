@@ -4,7 +4,7 @@ import { backgroundClock, soon } from "../base/system/system-clock.ts";
 
 /** The events of a client, and what their listeners get. */
 export interface ClientEvents {
-  /** The client has connected to a member. If its last member stops gracefully, no `disconnected` comes first. */
+  /** The client has connected to a member. If its last one still answered, no `disconnected` comes first. */
   connected: { readonly endpoint: string };
   /** The client has lost its member, or its first attempt has failed. It is not repeated until `connected`. */
   disconnected: SynodError;

@@ -344,7 +344,7 @@ export class Calls {
   /** Reacts to an error from a member, whether it ended a call, a watch or the opening of a session. */
   #memberFailed(connection: ClientConnection, error: SynodError): void {
     this.#rememberIfBusy(error);
-    if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
+    if (MEMBER_ERRORS.has(error.code)) this.#connector.leave(connection, "refuses");
   }
 
   #timedOut(operation: Operation, timeoutMs: number): void {

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 import { ClusterChoice } from "../../src/client/cluster-choice.ts";
 import { SynodClient, SynodError } from "../../src/index.ts";
+import { SlowNetwork } from "../harness/process/slow-network.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { errorOf, eventually, type Running, startApi } from "../server/http/fixture.ts";
 
@@ -15,7 +16,7 @@ function member(cluster: string | null, port = 0): Promise<Running> {
   return startApi({}, Object.assign(new FakeService(), { cluster }), port);
 }
 
-function connect(members: readonly Running[], clock = HASTY) {
+function connect(members: readonly Pick<Running, "url">[], clock = HASTY) {
   const client = new SynodClient({ endpoints: members.map(({ url }) => url), timeoutMs: 6_000_000, clock });
   const [moves, warnings]: [string[], string[]] = [[], []];
   client.on("clusterChanged", ({ to }) => moves.push(to));
@@ -133,6 +134,43 @@ it.each([
   loseQuorum(old);
   expect(await client.put("k", "").catch((error: unknown) => error)).toMatchObject(outcome);
   expect(moves).toEqual([NEW]);
+});
+
+/** A client whose only address led to `old`, and leads to `next` from now on. */
+async function behindOneAddress(old: Running, next: Running) {
+  const network = new SlowNetwork();
+  let target = old;
+  const connected = connect([{ url: `http://127.0.0.1:${await network.proxy(() => target.port)}` }]);
+  onTestFinished(() => connected.client.close().then(() => network.close()));
+  await connected.client.get("k");
+  target = next;
+  return connected;
+}
+
+it.for(["refuses", "holds"])("a client with one address leaves a survivor that %s its calls", async (way) => {
+  const [old, next] = [await member(OLD), await member(NEW)];
+  next.service.change(["k"], "restored");
+  const { client, moves, warnings } = await behindOneAddress(old, next);
+  loseQuorum(old);
+  old.service.holding = way === "holds";
+  expect(await client.get("k", { timeoutMs: 20_000 })).toMatchObject({ value: "restored" });
+  expect([moves, warnings[0]]).toEqual([[NEW], expect.stringContaining(`leads to cluster ${NEW}`)]);
+});
+
+it("a client that has met another cluster in one election does not move at once in the next", async () => {
+  const [old, next] = [await member(OLD), await member(NEW)];
+  const { client, moves } = await behindOneAddress(old, next);
+  const { ready, refuse } = old.service;
+  for (let election = 0; election < 2; election++) {
+    const dialed = once(next.api.server, "upgrade");
+    old.service.refuse = () => ((old.service.refuse = refuse), new SynodError("SYNOD_ERR_NO_LEADER"));
+    await Promise.all([client.get("k"), dialed]);
+    const asked = Promise.withResolvers<void>();
+    Object.defineProperty(old.service, "ready", { configurable: true, get: () => (asked.resolve(), ready) });
+    await asked.promise;
+    await client.get("k");
+  }
+  expect(moves).toEqual([]);
 });
 
 it("even the first write of a client does not go to two clusters", async () => {

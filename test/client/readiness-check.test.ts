@@ -5,7 +5,7 @@ import { type ClientOptions, SynodClient, SynodError } from "../../src/index.ts"
 import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
 import { growsState } from "../../src/store/commands-that-grow.ts";
 import { SlowNetwork } from "../harness/process/slow-network.ts";
-import { FakeService } from "../server/http/fake-service.ts";
+import { FakeService, openGate } from "../server/http/fake-service.ts";
 import { eventually, rawSocket, startApi } from "../server/http/fixture.ts";
 
 const NOT_READY = { live: true, ready: false, reason: "it does not hear its leader" };
@@ -103,6 +103,30 @@ it("a request on an abandoned connection is repeated once the next member has be
   await client.get("a");
   other.ready = new FakeService().ready;
   expect(await put).toEqual({ revision: 3 });
+});
+
+/** A client of one address, whose member is cut off. The address now leads to a member that denies it access. */
+async function startDenied(code: "SYNOD_ERR_FORBIDDEN" | "SYNOD_ERR_UNAUTHENTICATED") {
+  const { own, members, client } = await start();
+  const admit = (): never => {
+    throw new SynodError(code);
+  };
+  members.fill(await startApi({ gate: { ...openGate(own), admit } }));
+  [own.refuse, own.ready] = [() => new SynodError("SYNOD_ERR_NO_LEADER"), NOT_READY];
+  return client;
+}
+
+it("a call fails with the denial of the members that its client wants to move to", async () => {
+  const client = await startDenied("SYNOD_ERR_FORBIDDEN");
+  await expect(client.get("a", { timeoutMs: 20_000 })).rejects.toMatchObject({ code: "SYNOD_ERR_FORBIDDEN" });
+});
+
+it("a client warns that it cannot move because its token is refused", async () => {
+  const client = await startDenied("SYNOD_ERR_UNAUTHENTICATED");
+  const warned = new AbortController();
+  client.on("warning", (warning) => warned.abort(warning));
+  const call = client.get("a", { timeoutMs: 20_000, signal: warned.signal });
+  await expect(call).rejects.toMatchObject({ code: "SYNOD_ERR_UNAUTHENTICATED" });
 });
 
 it("a delete without a session, in a full cluster, is not repeated on the next member", async () => {
