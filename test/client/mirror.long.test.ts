@@ -1,5 +1,7 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
+import { SlowNetwork } from "../harness/process/slow-network.ts";
+import { start } from "./start.ts";
 
 type Step = (cluster: Cluster) => Promise<void>;
 
@@ -23,4 +25,32 @@ it.for(Object.entries(FAULTS))("a mirror is not current while its member %s", as
   await expect.poll(() => mirror.isCurrent, { interval: 1 }).toBe(true);
   expect(mirror.get("c/a")).toBe("new");
   await healed;
+});
+
+const SLOW_LINKS: Record<string, (network: SlowNetwork) => () => void> = {
+  "delays the changes ever more": (network) => network.growDelay(40_000),
+  "carries a third of the changes": (network) => (
+    (network.conditions = { roundTripMs: 0, mbitPerSecond: 1 }),
+    () => {}
+  ),
+};
+
+it.for(Object.entries(SLOW_LINKS))("a mirror is not current while its own connection %s", async ([, harm]) => {
+  const { connect, service, port } = await start();
+  const network = new SlowNetwork();
+  onTestFinished(() => network.close());
+  const client = connect({ endpoints: [`127.0.0.1:${await network.proxy(() => port)}`] });
+  const mirror = await client.mirror("c/");
+  const startMs = performance.now();
+  const writes = setInterval(() => service.change(["c/a"], String(performance.now()).padEnd(20_000)), 50);
+  onTestFinished(() => clearInterval(writes));
+  const ageMs = (): number => performance.now() - Number(mirror.get("c/a") ?? startMs);
+  await expect.poll(() => mirror.isCurrent && performance.now() - startMs < 7_000, { interval: 1 }).toBe(false);
+  expect(mirror.isCurrent, "a busy mirror on a fast link").toBe(true);
+  const stop = harm(network);
+  await expect.poll(() => !mirror.isCurrent || ageMs() > 8_000).toBe(true);
+  stop();
+  expect(mirror.isCurrent).toBe(false);
+  network.conditions = { roundTripMs: 0 };
+  await expect.poll(() => mirror.isCurrent && ageMs() < 1_000).toBe(true);
 });

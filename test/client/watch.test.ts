@@ -120,6 +120,32 @@ describe("a watch", () => {
     }
   });
 
+  it.each([{}, { current: true }])("with %j has a revision to continue from once it has begun", async (options) => {
+    const { endpoint, service } = await startApi();
+    for (const value of ["old", ""]) service.change(["a"], value);
+    const client = clientOf([endpoint]);
+    const first = client.watch("", options);
+    await first.begun;
+    expect(first.revision).toBe(service.state.revision);
+    first.close();
+    service.change(["b"]);
+    expect(await take(client.watch("", { from: first.revision + 1 })[Symbol.asyncIterator](), 1)).toEqual(["b"]);
+  });
+
+  it("keeps its revision before changes that the loop has not had, also on another member", async () => {
+    const { services, endpoints, write } = await twoMembers();
+    write("a");
+    const client = clientOf(endpoints);
+    const [later, current] = [client.watch(""), client.watch("", { current: true })];
+    await Promise.all([later.begun, current.begun]);
+    write("b");
+    await client.get("b");
+    services[0]?.watches.endAll(new SynodError("SYNOD_ERR_NO_LEADER"));
+    await eventually(() => services[1]?.watches.size === 1, "the move");
+    await client.get("b");
+    expect([later.revision, current.revision]).toEqual([2, 0]);
+  });
+
   it("survives a broken connection", async () => {
     const { endpoint, api, service } = await startApi();
     const changes = clientOf([endpoint]).watch("", { from: 1 })[Symbol.asyncIterator]();

@@ -8,6 +8,8 @@ import { LiveChanges, type LiveRequest, type Part } from "./live-changes.ts";
 
 /** The pause before all keys are read again. */
 const AGAIN_MS = 100;
+/** The same after an error that only a person can fix, such as a missing access rule. */
+const REFUSED_MS = 1_000;
 
 type Parts<V> = AsyncGenerator<readonly Part<Change<V>>[], void>;
 
@@ -27,9 +29,9 @@ export async function* currentAndLater<V>(scope: Scope<V>, request: LiveRequest,
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (!mayPass(error)) throw error;
-      if (!startsOver(error)) events.warn(error);
-      await pause(clock, AGAIN_MS, signal);
+      if (!mayPass(error) && request.continuity?.outlasts?.(error) !== true) throw error;
+      if (mayPass(error) && !startsOver(error)) events.warn(error);
+      await pause(clock, mayPass(error) ? AGAIN_MS : REFUSED_MS, signal);
     }
   }
 }

@@ -1,5 +1,5 @@
 import type { WatchOptions } from "../../api/watch-messages.ts";
-import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../store/watch-types.ts";
+import { type ChangeBatch, type HistoryPosition, type RevisionChanges, revisionsOf } from "../../store/watch-types.ts";
 import { type DataRange, keptBy } from "../../store/own-keys.ts";
 import type { Change } from "../../store/records.ts";
 import { onAbort } from "../../base/time/abort-signals.ts";
@@ -15,7 +15,10 @@ export interface Part<T> {
 }
 
 /** Whether a watch waits for room, and callbacks for when it begins and when it is interrupted. */
-export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted" | "waitsForRoom">;
+export interface Continuity extends Pick<SubscriptionEvents, "begun" | "interrupted" | "waitsForRoom"> {
+  /** Whether a watch with `current` goes on trying after an error that would end it. */
+  outlasts?(error: unknown): boolean;
+}
 
 export interface LiveRequest extends WatchOptions, DataRange {
   readonly continuity?: Continuity | undefined;
@@ -31,7 +34,7 @@ const CHANGE_BYTES = 256;
  */
 export class LiveChanges<T> {
   /** Called each time that the watch begins on a member. */
-  onBegun: () => void = () => {};
+  onBegun: (from: HistoryPosition) => void = () => {};
   onFailed: (error: unknown) => void = () => {};
   readonly #range: DataRange;
   readonly #decode: (change: Change) => T;
@@ -51,9 +54,9 @@ export class LiveChanges<T> {
     this.#signal = signal;
     this.#subscription = new Subscription(host, request, {
       waitsForRoom: request.continuity?.waitsForRoom ?? false,
-      begun: () => {
-        request.continuity?.begun();
-        this.onBegun();
+      begun: (from) => {
+        request.continuity?.begun(from);
+        this.onBegun(from);
       },
       interrupted: () => request.continuity?.interrupted(),
       changes: (batch) => this.#receive(batch),

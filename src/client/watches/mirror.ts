@@ -6,10 +6,9 @@ import { BYTES } from "../values/format.ts";
 import type { Change } from "./change.ts";
 import { Watch, type WatchedRevision } from "./watch.ts";
 import { soon } from "../../base/system/system-clock.ts";
-import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import type { KeyRange } from "../../store/key-range.ts";
-import { untilSuccess } from "../until-success.ts";
 import type { Continuity } from "./live-changes.ts";
+import { CatchUp } from "./catch-up.ts";
 
 /**
  * A local map from whole keys to values. It always holds the keys of its range exactly as they were at `revision`, so
@@ -20,13 +19,13 @@ export interface Mirror<Value = string> extends ReadonlyMap<string, Value>, Disp
   readonly revision: number;
   /**
    * Whether the mirror has caught up and follows the cluster. It is false from the start of an outage until the mirror
-   * has all that it missed, and while `error` is set. It takes a few seconds to notice a silent connection, or a member
-   * without a quorum. Even a current mirror lacks the changes that are on their way.
+   * has all that it missed, and while `error` is set. It takes a few seconds to notice a silent or slow connection, or
+   * a member that lags or has no quorum. Even a current mirror lacks the changes that are on their way.
    */
   readonly isCurrent: boolean;
   /**
-   * Why the mirror stands still although the cluster answers, or null. While a value does not fit the format, the
-   * mirror keeps the last state in which all did. It stops for good if it loses permission to read, or is closed.
+   * Why the mirror stands still although the cluster answers, or null: a value does not fit the format, the client may
+   * not read, or the mirror is closed. It keeps its last good state. Unless it is closed, it goes on when it can.
    */
   readonly error: SynodError | null;
   /** Calls `listener` with the keys that may differ after each change. Returns a function that stops this. */
@@ -49,9 +48,12 @@ export async function startMirror<V>(
   const keys = scope.namespace.range(range, options);
   // This read makes the call time out if the cluster is unreachable. The watch alone would wait forever.
   await scope.raw.read({ ...keys, type: "range", revision: 0, limit: 1, only: "count" }, options);
-  const catchUp = new CatchUp(scope, keys);
-  const watch = new Watch({ ...scope, format: BYTES }, range, { ...options, current: true, previous: false }, catchUp);
-  const mirror = new MirrorMap(scope, watch, catchUp);
+  const mirror = new MirrorMap(
+    scope,
+    keys,
+    (continuity) =>
+      new Watch({ ...scope, format: BYTES }, range, { ...options, current: true, previous: false }, continuity),
+  );
   await mirror.loaded;
   const { error } = mirror;
   if (error === null) return mirror;
@@ -72,14 +74,30 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   #failure: SynodError | null = null;
   #revision = 0;
 
-  constructor(scope: Scope<V>, watch: Watch<Uint8Array>, catchUp: CatchUp) {
+  constructor(scope: Scope<V>, keys: KeyRange, watch: (continuity: Continuity) => Watch<Uint8Array>) {
     super();
+    let onLoaded: () => void;
+    this.#loaded = new Promise((resolve) => (onLoaded = resolve));
     this.#scope = scope;
-    this.#watch = watch;
-    this.#catchUp = catchUp;
-    this.#loaded = new Promise((resolve) => void this.#follow(resolve).then(resolve));
+    this.#catchUp = new CatchUp(scope, keys);
+    this.#watch = watch({
+      // The watch begins again after each compaction. No caller could get its error then.
+      waitsForRoom: true,
+      begun: () => {
+        this.#failure = null;
+        this.#catchUp.begun();
+        onLoaded();
+      },
+      interrupted: () => {
+        this.#catchUp.interrupted();
+        onLoaded();
+      },
+      outlasts: (error) => this.#outlasts(error as SynodError),
+    });
+    void this.#follow().then(() => onLoaded());
   }
 
+  /** Resolves once the mirror has read all keys and knows whether its watch has begun, or has failed. */
   get loaded(): Promise<void> {
     return this.#loaded;
   }
@@ -126,19 +144,25 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
     return this.set();
   }
 
-  async #follow(onRevision: () => void): Promise<void> {
+  async #follow(): Promise<void> {
     try {
-      for await (const revision of this.#watch.revisions()) {
-        this.#apply(revision);
-        onRevision();
-      }
+      for await (const revision of this.#watch.revisions()) this.#apply(revision);
       this.#failure = new SynodError("SYNOD_ERR_CLOSED", "The mirror is closed.");
     } catch (error) {
       this.#warn((this.#failure = error as SynodError));
     }
   }
 
+  /** Notes why the cluster refuses the mirror. Before the mirror's first state, the caller gets the error instead. */
+  #outlasts(error: SynodError): boolean {
+    if (this.#revision === 0) return false;
+    if (error.code !== this.#failure?.code) this.#warn(error);
+    this.#failure = error;
+    return true;
+  }
+
   #apply({ revision, changes }: WatchedRevision<Uint8Array>): void {
+    if (changes.length > 0) this.#catchUp.changed();
     for (const change of changes) {
       const value = this.#decode(change);
       if (value === DELETED && !this.has(change.key)) this.#heldBack.delete(change.key);
@@ -176,51 +200,5 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
     const place = prefix === "" ? "" : ` in the namespace ${JSON.stringify(prefix)}`;
     const warning = new SynodError(code, `A mirror${place} stays at revision ${this.#revision}. ${message}`);
     if (this.#revision > 0) this.#scope.raw.calls.events.warn(Object.assign(warning, { key }));
-  }
-}
-
-/**
- * Finds the revision that a mirror must reach to be current again. A watch that resumes proves nothing: its changes are
- * still to come, and its member may be behind. So this asks a quorum.
- */
-class CatchUp implements Continuity {
-  /** A mirror's watch begins after `mirror()` has resolved, and after each compaction. No caller could get its error. */
-  readonly waitsForRoom = true;
-  readonly #scope: Scope<unknown>;
-  readonly #range: KeyRange;
-  #revision = 0;
-  #asking: AbortController | null = null;
-
-  constructor(scope: Scope<unknown>, range: KeyRange) {
-    this.#scope = scope;
-    this.#range = range;
-  }
-
-  /** The revision that the mirror must reach to be current; Infinity while it is unknown. */
-  get revision(): number {
-    return this.#revision;
-  }
-
-  interrupted(): void {
-    this.#revision = Infinity;
-    this.#asking?.abort();
-  }
-
-  begun(): void {
-    if (this.#revision !== Infinity) return;
-    this.#asking = new AbortController();
-    // Ignore a failed read. A lasting error, such as a lost permission, also ends the watch, which the mirror reports.
-    this.#ask(this.#asking.signal).catch(() => {});
-  }
-
-  async #ask(signal: AbortSignal): Promise<void> {
-    const { raw, limiter } = this.#scope;
-    const query = { ...this.#range, type: "range", revision: 0, limit: 1, only: "count" } as const;
-    // Read for one mirror at a time, because all mirrors resume together after an outage and would crowd out other
-    // calls.
-    const { revision } = await untilSuccess({ clock: raw.calls.clock, signal }, () =>
-      limiter.take("mirrors that resume", MAX_WATCHES, signal, () => raw.read(query, { signal })),
-    );
-    if (!signal.aborted) this.#revision = revision;
   }
 }

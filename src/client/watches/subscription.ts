@@ -29,8 +29,8 @@ export interface WatchHost {
 export interface SubscriptionEvents {
   /** Whether the watch waits at the quota `maxWatches` from its start, and warns at once, instead of failing. */
   readonly waitsForRoom: boolean;
-  /** From now on no change is missed. Called each time that the watch begins on a member. */
-  begun(): void;
+  /** No change from this position on is missed. Called each time that the watch begins on a member. */
+  begun(from: HistoryPosition): void;
   /** No changes arrive until the next `begun`, if there is one. */
   interrupted(): void;
   /** Delivers a batch of changes. Keys and values are views into the received message. */
@@ -84,7 +84,7 @@ export class Subscription {
           this.#failures = 0;
           this.#hasBegun = true;
           this.#hasWarned = false;
-          this.#events.begun();
+          this.#events.begun(from);
         },
         changes: (batch) => {
           this.#next = batch.next;

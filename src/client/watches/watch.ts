@@ -51,19 +51,27 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
     this.#trace = (error) => trace(error, range, caller);
     this.#closed = new EitherSignal(scope.ended, signal);
     const closed = this.#closed.signal;
-    let begun: Promise<unknown>;
+    /** Resolves with a revision up to which the loop has nothing to see. */
+    let begun: Promise<number>;
     if (current === true) {
       this.#source = currentAndLater(scope, request, closed);
-      begun = this.#first = this.#source.next();
+      this.#first = this.#source.next();
+      begun = this.#first.then(
+        ({ value }) => value?.find((part) => part.isComplete && part.changes.length === 0)?.revision ?? 0,
+      );
     } else {
       const live = new LiveChanges(watchHost, request, (change) => changeOf(scope, change), closed);
       this.#source = live.parts();
-      begun = new Promise<void>((onBegun, onFailed) => Object.assign(live, { onBegun, onFailed }));
+      begun = new Promise((resolve, reject) => {
+        live.onBegun = ({ revision }) => resolve(revision - 1);
+        live.onFailed = reject;
+      });
     }
     this.begun = new Promise((resolve, reject) => {
       const fail = (error: unknown): void => reject(this.#trace(error));
       const early = (): void => fail(new SynodError("SYNOD_ERR_CLOSED", "The watch was closed before it began."));
-      void begun.then(onAbort(closed, early)).then(resolve, fail);
+      const advance = (revision: number): void => void (this.#revision = Math.max(this.#revision, revision));
+      void begun.then(advance).then(onAbort(closed, early)).then(resolve, fail);
     });
     // Avoid an unhandled rejection. Callers need not await `begun`, because their loop throws the same error.
     this.begun.catch(() => {});
@@ -71,8 +79,8 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
 
   /**
    * The loop has seen all changes up to this revision, and has finished with them. To continue later, watch from the
-   * next one. With `from`, it starts at `from` minus 1 and never goes back. Without `from`, it is 0 until the loop has
-   * finished a revision. Do not store that 0: it would continue at the start of the history.
+   * next one. It is safe to store once the watch has `begun`. It starts at `from` minus 1, or else at the revision at
+   * which the watch began. With `current`, it is 0 until the loop has had all existing keys, so that none is skipped.
    */
   get revision(): number {
     return this.#revision;
