@@ -12,12 +12,13 @@ import { randomLeaseId, randomNonce } from "../api/random-ids.ts";
 import { buildTransaction, type RawRequest } from "../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Write } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { EitherSignal } from "../base/time/abort-signals.ts";
+import type { Cancel } from "../base/time/clock.ts";
 import { getQuery } from "../store/queries.ts";
-import type { Change } from "../store/records.ts";
 import type { Result } from "../store/results.ts";
 import { EMPTY_TRANSACTION, type Transaction } from "../store/transactions/transaction.ts";
 import { Calls, type StepOptions } from "./send-and-retry.ts";
-import type { CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
+import type { ChangeOptions, CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
 import type { CallOptions, ClientOptions, ReadOptions, WriteOptions } from "./options.ts";
 import { LiveChanges } from "./watches/live-changes.ts";
 
@@ -111,12 +112,25 @@ export class RawClient implements CoordinationClient {
     range: RangeName,
     after: number,
     signal: AbortSignal,
-    matters: (change: Change) => boolean = () => true,
+    { matters = () => true, maxGapMs }: ChangeOptions = {},
   ): Promise<void> {
+    const over = new EitherSignal(signal);
+    let endGap: Cancel | undefined;
+    const continuity = {
+      waitsForRoom: false,
+      begun: () => (endGap = void endGap?.()),
+      interrupted: () => {
+        if (maxGapMs !== undefined) endGap ??= this.calls.clock.schedule(maxGapMs, () => over.abort());
+      },
+    };
     const from = { revision: after + 1, skip: 0 };
-    const request = { ...rangeOf(range), from, previous: false, only: "leased" } as const;
-    for await (const parts of new LiveChanges(this.calls.watchHost, request, matters, signal).parts()) {
-      if (parts.some(({ changes }) => changes.includes(true))) return;
+    const request = { ...rangeOf(range), from, previous: false, only: "leased", continuity } as const;
+    try {
+      for await (const parts of new LiveChanges(this.calls.watchHost, request, matters, over.signal).parts())
+        if (parts.some(({ changes }) => changes.includes(true))) return;
+    } finally {
+      endGap?.();
+      over.end();
     }
     signal.throwIfAborted();
   }

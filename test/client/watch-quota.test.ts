@@ -23,6 +23,7 @@ it("a mirror at the quota warns at once, is not current, and catches up when the
   const { client, service, warnings } = await start();
   const watches = vi.spyOn(service, "watch").mockImplementation(refuse);
   const mirror = await client.mirror("a");
+  expect(mirror.isCurrent).toBe(false);
   await eventually(() => warnings.length > 0, "the client warns");
   expect([watches.mock.calls.length < 12, mirror.isCurrent, mirror.error]).toEqual([true, false, null]);
   await client.put("a", "1");
@@ -43,4 +44,26 @@ it("the quota refuses a new watch, but one that fails over waits for room", asyn
   service.change(["a"]);
   await startApi({}, service, port);
   expect((await watch[Symbol.asyncIterator]().next()).value).toMatchObject({ key: "a" });
+});
+
+it("a holder and a registration whose watches find no room after a failover still see that their keys are gone", async () => {
+  const { client, service, connect } = await start();
+  const options = { ttlMs: 3_000 };
+  await client.register("a", "1", options);
+  const holding = client.withLock(
+    "lock",
+    async ({ guard, signal }) => {
+      await eventually(() => service.watches.size === 2, "both watches");
+      vi.spyOn(service, "watch").mockImplementation(refuse);
+      service.watches.endAll(new SynodError("SYNOD_ERR_NO_LEADER"));
+      service.change(["a", guard.key], "");
+      await eventually(() => signal.aborted, "the loss");
+    },
+    options,
+  );
+  const loss = await holding.catch((error: unknown) => error);
+  expect(loss).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  expect(loss, "the function did not time out").not.toHaveProperty("cause", expect.any(Error));
+  const reader = connect();
+  await eventually(async () => (await reader.get("a")) !== null, "the key is back");
 });

@@ -2,6 +2,8 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
 import { badRequest, boolean } from "../../base/input/checks.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
+import { isDenial } from "../open-socket.ts";
+import { KeyMonitor } from "./key-monitor.ts";
 import { Contender } from "./lock-waiter.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { END_TIMEOUT_MS, KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
@@ -77,7 +79,9 @@ export async function giveUp(context: LeaseContext, place: Place): Promise<void>
   if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
   // If other locks have borrowed this lock's lease, `close` keeps it alive until the last of them is released.
   if (!shared) void lease.close();
-  const left = untilSuccess({ clock, signal: lease.lost }, () => contender.leave())
+  const leave = (): Promise<void> => contender.leave();
+  const left = untilSuccess({ clock, signal: lease.lost }, leave)
+    .catch(() => untilSuccess({ clock, signal: lease.closing, despiteDenials: true }, leave))
     .catch(() => lease.keys.free(contender.key))
     .then(() => void (lease.closing.aborted && lease.close()));
   // Wait only briefly for the lock's key to be deleted. The retries continue in the background, because the key would
@@ -100,7 +104,7 @@ async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place
 }
 
 async function untilFirst(
-  { joins }: LeaseContext,
+  context: LeaseContext,
   { contender, lease }: Place,
   wait: Wait,
   untilWanted: Gate,
@@ -109,14 +113,22 @@ async function untilFirst(
   const { signal } = either;
   const retries = { ...wait.retries, signal };
   try {
-    const isFirst = await untilSuccess(retries, async () => {
+    let isFirst = await untilSuccess(retries, async () => {
       await untilWanted(signal);
-      return await joins.take("locks", MAX_CALLS, signal, () => contender.enter(signal));
+      return await context.joins.take("locks", MAX_CALLS, signal, () => contender.enter(signal));
     });
     if (!isFirst && wait.isNone) throw new SynodError("SYNOD_ERR_LOCK_HELD");
-    if (!isFirst) {
-      wait.entered();
-      await untilSuccess(retries, () => contender.untilFirst(signal));
+    if (!isFirst) wait.entered();
+    while (!isFirst) {
+      try {
+        await untilSuccess(retries, () => contender.untilFirst(signal));
+        isFirst = true;
+      } catch (error) {
+        if (!isDenial(error)) throw error;
+        // Keep the place through a gap in the access rules, as long as a holder keeps its lock.
+        await pause(context.clock, AGAIN_MS, signal);
+        await new KeyMonitor(context, contender.key, lease.ttlMs).read(signal, (reading) => contender.seenAt(reading));
+      }
     }
   } finally {
     either.end();

@@ -6,7 +6,16 @@ import type { Transaction, TransactionResult } from "../../store/transactions/tr
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
 import type { StepOptions } from "../send-and-retry.ts";
 
-export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order" | "leasedOnly"> & ReadOptions;
+export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order" | "leasedOnly"> &
+  ReadOptions &
+  StepOptions;
+
+export interface ChangeOptions {
+  /** Ignores the changes for which this returns false. */
+  readonly matters?: (change: Change) => boolean;
+  /** Also stops waiting once the watch has been interrupted for this long. */
+  readonly maxGapMs?: number;
+}
 
 /** The methods of `RawClient` that leases, locks and elections are built on. */
 export interface CoordinationClient {
@@ -27,14 +36,6 @@ export interface CoordinationClient {
     value: Bytes,
     options: WriteOptions & { readonly lease: LeaseId; readonly guards: readonly LockGuard[] },
   ): Promise<unknown>;
-  /**
-   * Resolves when a leased key in `range` has a change after revision `after` for which `matters` returns true. Rejects
-   * with the signal's reason.
-   */
-  untilChanged(
-    range: RangeName,
-    after: number,
-    signal: AbortSignal,
-    matters?: (change: Change) => boolean,
-  ): Promise<void>;
+  /** Resolves when a leased key in `range` has a change after revision `after`. Rejects with the signal's reason. */
+  untilChanged(range: RangeName, after: number, signal: AbortSignal, options?: ChangeOptions): Promise<void>;
 }

@@ -37,14 +37,14 @@ export class Group {
 
   /**
    * Calls `onShare` with the worker's partitions, now and after each reassignment, until the signal is aborted. Waits
-   * out any outage.
+   * out any outage. It also waits out denials of access, which end the worker's lock if they last.
    */
   follow(worker: Lock, onShare: (partitions: readonly string[]) => void): Promise<void> {
     const { clock, events, watchHost } = this.#raw.calls;
     const signal = this.#signal;
     let round: number | null = worker.token;
     void this.#stay(worker);
-    return untilSuccess({ clock, signal, onRetry: events.warn }, async () => {
+    return untilSuccess({ clock, signal, onRetry: events.warn, despiteDenials: true }, async () => {
       round ??= await this.#beginRound(worker);
       const workers = rangeOf({ prefix: partPrefix(this.#name, "worker") });
       const request = { ...workers, from: { revision: round, skip: 0 }, previous: false };

@@ -29,8 +29,8 @@ export interface LockHandle {
   readonly guard: { readonly key: string; readonly token: number };
   /**
    * Asks the cluster, and resolves if the lock is still held. If the cluster does not answer, it resolves only while
-   * the lock's lease cannot have expired. Call it right before an effect that no token can fence, such as sending an
-   * e-mail.
+   * the lock's lease cannot have expired. While the client may not read the lock's key, it waits, for one TTL at most.
+   * Call it right before an effect that no token can fence, such as sending an e-mail.
    *
    * @throws `SYNOD_ERR_LOCK_LOST` if the lock is lost or released.
    */
@@ -54,7 +54,7 @@ export function lockHandle<V>(lock: Lock, { ended, task, tracer }: HeldScope<V>)
     },
     token: lock.token,
     guard: { key: lock.key, token: lock.token },
-    confirm: () => inCallSpan(tracer, "lock.confirm", lock.name, () => lock.check().then(() => lock.confirm())),
+    confirm: () => inCallSpan(tracer, "lock.confirm", lock.name, () => lock.verify()),
     async proclaim(value, options = {}) {
       refuseSurplus(arguments, 2);
       await inCallSpan(tracer, "lock.proclaim", lock.name, () =>

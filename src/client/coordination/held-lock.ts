@@ -3,8 +3,9 @@ import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { CallOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
-import { untilSuccess } from "../until-success.ts";
+import { isDenial } from "../open-socket.ts";
 import { giveUp, type Place } from "./acquire-lock.ts";
+import { KeyMonitor } from "./key-monitor.ts";
 import { type KeptLease, type LeaseContext, RELEASED } from "./lease-keep-alive.ts";
 
 /** A holder begins to watch its own key after this time. Most locks are released earlier, and save that work. */
@@ -20,16 +21,19 @@ export class Lock {
   readonly name: string;
   readonly #context: LeaseContext;
   readonly #place: Place;
+  readonly #monitor: KeyMonitor;
   readonly #lost = new EitherSignal();
   readonly #cleanUp: (() => void)[] = [];
   #released: Promise<void> | null = null;
-  #deleted = false;
+  /** Whether the key is gone, or may be. */
+  #mayBeTaken = false;
 
   constructor(context: LeaseContext, name: string, place: Place) {
     this.name = name;
     this.#context = context;
     this.#place = place;
-    const { lost } = place.lease;
+    const { lost, ttlMs } = place.lease;
+    this.#monitor = new KeyMonitor(context, this.key, ttlMs);
     this.#cleanUp.push(context.clock.schedule(WATCH_AFTER_MS, () => void this.#watch()));
     this.#cleanUp.push(onAbort(lost, () => this.#lose(lost.reason)));
   }
@@ -81,7 +85,7 @@ export class Lock {
    * may already have taken it.
    */
   get graceMs(): number {
-    return this.#deleted ? 0 : this.#place.lease.graceMs;
+    return this.#mayBeTaken ? 0 : this.#place.lease.graceMs;
   }
 
   /** Aborted when the lock is lost, but not by `release`. The reason is a `SYNOD_ERR_LOCK_LOST`. */
@@ -113,28 +117,47 @@ export class Lock {
     if ((await this.#place.contender.seenAt(this.lost, options).catch(() => {})) === null) this.#gone();
   }
 
+  /** Like `check` and then `confirm`, but waits while the cluster denies access, because the key may be gone. */
+  async verify(): Promise<void> {
+    try {
+      if ((await this.#place.contender.seenAt(this.lost)) === null) this.#gone();
+    } catch (error) {
+      if (isDenial(error) && this.#released === null) await this.#look(this.lost);
+    }
+    await this.confirm();
+  }
+
   /**
    * Watches the lock's key, because the next waiter gets the lock at once if somebody deletes it or revokes its lease.
    */
   async #watch(): Promise<void> {
-    const { clock, onRetry } = this.#context;
     const over = new AbortController();
     const { signal } = over;
     this.#cleanUp.push(() => over.abort(RELEASED));
+    for (let at = await this.#look(signal); at !== null; at = await this.#look(signal))
+      await this.#monitor.untilInDoubt(at, signal);
+  }
+
+  /** The revision at which the key was there. If it is gone, or cannot be read for a TTL, the lock is lost. */
+  async #look(stop: AbortSignal): Promise<number | null> {
     try {
-      await untilSuccess({ clock, signal }, () => this.#place.contender.untilGone(signal));
-      this.#gone();
+      const at = await this.#monitor.read(stop, (signal) => this.#place.contender.seenAt(signal));
+      if (at === null) this.#gone();
+      return at;
     } catch (error) {
-      if (signal.aborted) return;
-      // The watch failed, for example at an access rule's limit on watches. Check the key after each renewal instead.
-      onRetry(error as SynodError);
-      this.#cleanUp.push(this.onRenewed(() => void this.check()));
+      if (stop.aborted || this.#released !== null) return null;
+      const { message } = error as Error;
+      this.#mayBeTaken = true;
+      // Do not revoke the lease yet. If the key is still there, it keeps rivals out while the holder stops.
+      if (this.#place.shared) this.#lose(new SynodError("SYNOD_ERR_LOCK_LOST", message));
+      else this.lease.lose(message);
+      return null;
     }
   }
 
   #gone(): void {
     if (this.#released !== null) return;
-    this.#deleted = true;
+    this.#mayBeTaken = true;
     this.#lose(new SynodError("SYNOD_ERR_LOCK_LOST", "The key of the lock was deleted, or its lease has ended."));
     if (!this.#place.shared && !this.lease.keys.isEmpty) this.lease.lose(this.lost.reason.message);
     // Delete the key explicitly: if somebody has overwritten it, it outlives the lease and lets fenced writes through.

@@ -1,6 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyOf, valueOf } from "../../api/bytes.ts";
 import { oneKey } from "../../store/key-range.ts";
+import type { Change } from "../../store/records.ts";
 import type { Compare, Transaction } from "../../store/transactions/transaction.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -110,14 +111,9 @@ export class Contender {
 
   /** The store's revision if the key is still this contender's, with its create revision and lease. Otherwise null. */
   async seenAt(signal: AbortSignal, options: CallOptions = {}): Promise<number | null> {
-    const query = { ...options, limit: 1, only: "keys", signal } as const;
+    const query = { ...options, limit: 1, only: "keys", signal, goesAhead: true } as const;
     const { revision, items } = await this.#client.range({ key: this.key }, query);
     return items[0]?.createRevision === this.#revision && items[0].lease === this.#options.lease.id ? revision : null;
-  }
-
-  async untilGone(signal: AbortSignal): Promise<void> {
-    for (let at = await this.seenAt(signal); at !== null; at = await this.seenAt(signal))
-      await this.#client.untilChanged({ key: this.key }, at, signal);
   }
 
   async setValue(value: string, options: CallOptions): Promise<void> {
@@ -150,12 +146,8 @@ export class Contender {
     const { limit } = this.#options;
     if (limit === 1) return this.#client.untilChanged({ key: (others.at(-1) as RangeItem).key }, revision, signal);
     const left = new Set(others.map(({ key }) => keyText(key)));
-    return this.#client.untilChanged(
-      queueRange(this.#queue),
-      revision,
-      signal,
-      ({ key }) => left.delete(keyText(key)) && left.size < limit,
-    );
+    const matters = ({ key }: Change): boolean => left.delete(keyText(key)) && left.size < limit;
+    return this.#client.untilChanged(queueRange(this.#queue), revision, signal, { matters });
   }
 
   /**

@@ -8,11 +8,12 @@ import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { keyText } from "../values/key-text.ts";
 import { grantLease } from "./acquire-lock.ts";
+import { KeyMonitor } from "./key-monitor.ts";
 import type { LifeCycleTracker } from "./life-cycle-tracker.ts";
 import type { KeptLease, LeaseContext } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 
-/** The pause before a refused write or watch is tried again. */
+/** The pause before a refused write, or a watch at the quota, is tried again. */
 const AGAIN_MS = 1_000;
 const GONE = {
   code: "SYNOD_ERR_LOCK_LOST",
@@ -122,7 +123,8 @@ export class RegisteredKey extends LifeCycle {
     try {
       if (this.#writtenWith === null) await untilSuccess({ clock, signal, onRetry }, () => this.#write({ signal }));
       onWritten();
-      for (;;) await untilSuccess({ clock, signal, onRetry }, () => this.#restore(lease, signal));
+      const monitor = new KeyMonitor(this.#context, this.#key, lease.ttlMs);
+      for (;;) await untilSuccess({ clock, signal, onRetry }, () => this.#restore(lease, monitor, signal));
     } catch (error) {
       if (!signal.aborted) this.lose(error as SynodError);
       if (!lease.lost.aborted) throw error;
@@ -135,10 +137,10 @@ export class RegisteredKey extends LifeCycle {
   }
 
   /** Writes the key if it is free. Otherwise waits until it changes. */
-  async #restore(lease: KeptLease, signal: AbortSignal): Promise<void> {
-    const { client, clock, onRetry } = this.#context;
-    const range = { key: this.#key };
-    const { items, revision } = await client.range(range, { limit: 1, only: "keys", signal });
+  async #restore(lease: KeptLease, monitor: KeyMonitor, signal: AbortSignal): Promise<void> {
+    const { items, revision } = await monitor.read(signal, (reading) =>
+      this.#context.client.range({ key: this.#key }, { limit: 1, only: "keys", signal: reading, goesAhead: true }),
+    );
     const { lease: owner = NO_LEASE, modRevision: prevRevision = 0 } = items[0] ?? {};
     if (owner !== lease.id || this.state !== "holding") {
       this.#stored = null;
@@ -146,12 +148,7 @@ export class RegisteredKey extends LifeCycle {
       if ([NO_LEASE, lease.id, this.#writtenWith].includes(owner)) return this.#write({ prevRevision, signal });
       this.#yieldTo(owner);
     }
-    await client.untilChanged(range, revision, signal).catch(async (error: unknown) => {
-      // Poll if the watch quota is full. Throwing would end the lease and briefly unregister a healthy service.
-      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
-      onRetry(error);
-      await pause(clock, AGAIN_MS, signal);
-    });
+    await monitor.untilInDoubt(revision, signal, AGAIN_MS);
   }
 
   #yieldTo(rival: LeaseId): void {
