@@ -30,6 +30,9 @@ Example: run a nightly job once, although three machines start it
   synod lock --once-in 3600 nightly-backup -- ./backup.sh
 `;
 
+/** How far a recorded success may lie in the future. A shorter period of `--once-in` lowers this limit. */
+const MAX_SKEW_MS = 5 * 60_000;
+
 export function lockCommand(): Command {
   return withEndpoint(new Command("lock"))
     .description("run a command while holding a lock")
@@ -96,6 +99,13 @@ async function runOnce(
   const last = await record.read();
   if (last?.outcome === "success" && at - last.savedAt < lengthMs) {
     const earlier = printable(`on ${last.by} at ${new Date(last.savedAt).toISOString()}`);
+    // Either clock can be the wrong one, so neither running the command nor skipping it is known to be right.
+    if (last.savedAt - Date.now() > Math.min(lengthMs, MAX_SKEW_MS))
+      throw new SynodError(
+        "SYNOD_ERR_TICK_SKIPPED",
+        `The command was not run, because its last success, ${earlier}, lies in the future. ` +
+          `Check the clocks. If this machine's is right, delete the key ${record.key}.`,
+      );
     printNotice(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
     return 0;
   }

@@ -115,6 +115,20 @@ describe("synod lock", () => {
     expect(await printed()).toBe("ran\n");
   });
 
+  it.for([
+    ["a year", 365 * 86_400_000, "1", 125, /lies in the future.*job\.last-tick~synod/],
+    ["an hour", 3_600_000, "86400", 125, /lies in the future/],
+    ["a minute", 60_000, "3600", 0, /^synod: nothing to do/],
+  ] as const)("says why it runs nothing after a success whose clock was %s ahead", async (row) => {
+    const [, aheadMs, period, code, output] = row;
+    const { url, client } = await start();
+    const at = Date.now() + aheadMs;
+    const record = { at, attempt: 1, outcome: "success", savedAt: at, by: "other[1]", begun: [[at, at]] };
+    await client.put("job.last-tick~synod", JSON.stringify(record), { ownKeys: true });
+    const program = lock(url, "--once-in", period);
+    expect([await program.ended, program.output]).toEqual([code, expect.stringMatching(output)]);
+  });
+
   it("does not start the command after a SIGTERM that arrives while --once-in looks for an earlier run", async () => {
     const service = new Interrupting();
     const { url } = await startApi({}, service);

@@ -145,7 +145,7 @@ export const ERRORS = {
   // The client library
   SYNOD_ERR_BAD_VALUE: final(422, "The value is not text, is not JSON, or does not fit the schema."),
   SYNOD_ERR_RESULT_LOST: unknown(410, "The transaction was executed, but what it read cannot be returned."),
-  SYNOD_ERR_TICK_SKIPPED: final(409, "A tick of a scheduled job was skipped. This is only ever a warning."),
+  SYNOD_ERR_TICK_SKIPPED: final(409, "A tick of a scheduled job was skipped. In the client, this is a warning."),
   SYNOD_ERR_STILL_RUNNING: final(
     409,
     "A function runs on after its lock was lost, or long after its drain began. This is only ever a warning.",

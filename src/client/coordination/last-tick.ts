@@ -31,8 +31,8 @@ export interface TickRecord extends Attempt {
   readonly begun: readonly Series[];
 }
 
-/** The times of the first and the last of some ticks that follow each other. */
-type Series = readonly [first: number, last: number];
+/** The times of the first and the last of some ticks that follow each other. Release 0.1.0 stores no period. */
+type Series = readonly [first: number, last: number, periodMs?: number];
 
 /**
  * How long a caller waits for `saveLate` to store a finished job's outcome, after the first attempt has failed. It is
@@ -43,23 +43,31 @@ export const RECORD_MS = 20_000;
  * How many series a record keeps. Beyond that, the oldest two are joined, and the ticks between them count as begun.
  */
 const MAX_SERIES = 16;
+/** Calls less than this apart can be explained by skewed clocks alone. It is the smallest step of a crontab. */
+const SKEW_MS = 60_000;
+/** When daylight saving time ends, a scheduler can report the same local time again after this long. */
+const REPEATED_HOUR_MS = 3_600_000;
 
 /**
  * Whether `at` belongs to a later tick than `other`. Half a period is enough tolerance even with skewed clocks, because
- * each scheduler fires when its own clock shows the tick's time.
+ * each scheduler fires when its own clock shows the tick's time. Exactly half a period is later: a change of the clocks
+ * can shorten two hours to one.
  */
 export function isLater(at: number, other: number, periodMs: number): boolean {
-  return at - other > periodMs / 2;
+  return at - other >= periodMs / 2;
 }
 
+/** Adds a tick, and joins it with the adjacent series of its period. */
 function withTick(begun: readonly Series[], at: number, periodMs: number): Series[] {
-  const merged: [number, number][] = [];
-  for (const [first, last] of [...begun, [at, at] as const].sort(([a], [b]) => a - b)) {
-    const previous = merged.at(-1);
-    if (previous === undefined || isLater(first, previous[1] + periodMs, periodMs)) merged.push([first, last]);
-    else previous[1] = Math.max(previous[1], last);
-  }
-  return merged.slice(-MAX_SERIES).map(([first, last], i) => [i === 0 && merged.length > MAX_SERIES ? 0 : first, last]);
+  const adjacent = begun.filter(
+    ([first, last, period = periodMs]) =>
+      period === periodMs && !isLater(first, at + period, period) && !isLater(at, last + period, period),
+  );
+  const ends = [at, ...adjacent.flatMap(([first, last]) => [first, last])];
+  const joined: Series = [Math.min(...ends), Math.max(...ends), periodMs];
+  const all = [...begun.filter((each) => !adjacent.includes(each)), joined].sort(([a], [b]) => a - b);
+  if (all.length <= MAX_SERIES) return all;
+  return [[0, Math.max(...all.slice(0, 2).map(([, last]) => last))], ...all.slice(2)];
 }
 
 const RECORD = jsonFormat<TickRecord>({
@@ -78,7 +86,7 @@ const RECORD = jsonFormat<TickRecord>({
 export class LastTick {
   readonly #lock: Lock;
   readonly #scope: HeldScope<unknown>;
-  readonly #key: string;
+  readonly key: string;
   readonly #periodMs: number;
   #begun: readonly Series[] = [];
   /** The record that `run` has tried to save last. */
@@ -89,31 +97,44 @@ export class LastTick {
     this.#lock = lock;
     this.#scope = scope;
     // Keep the record of the last run outside `name/`, where etcd's clients would take it for a permanent lock holder.
-    this.#key = ownKey(`${lock.name}.last-tick`);
+    this.key = ownKey(`${lock.name}.last-tick`);
   }
 
-  /** Null if the job has never run. Warns if the record is more than a period ahead of this machine's clock. */
+  /** Null if the job has never run. */
   async read(): Promise<TickRecord | null> {
     const { raw, task } = this.#scope;
-    const [item] = (await raw.read(getQuery(keyFromText(this.#key)), { signal: task.stop.signal })).items;
+    const [item] = (await raw.read(getQuery(keyFromText(this.key)), { signal: task.stop.signal })).items;
     if (item === undefined) return null;
-    const last = RECORD.decode(item.value, this.#key);
+    const last = RECORD.decode(item.value, this.key);
     this.#begun = last.begun;
-    if (last.at > Date.now() + this.#periodMs) {
-      const problem = `lies in the future, so earlier ticks are skipped. Check the clocks, and delete the key ${this.#key}`;
-      warnSkipped(this.#scope, this.#lock.name, last.at, problem);
-    }
     return last;
   }
 
-  hasBegun(at: number): boolean {
-    return this.#begun.some(
-      ([first, last]) => !isLater(first, at, this.#periodMs) && !isLater(at, last, this.#periodMs),
-    );
+  /**
+   * Whether the tick at `at` has begun. "maybe" means that it is close to a tick that has, or between two: a late
+   * replica and a shifted schedule look alike. `isDueTime` says that `at` comes from the scheduler, so it is never
+   * late.
+   */
+  hasBegun(at: number, isDueTime: boolean): "yes" | "maybe" | "no" {
+    const answers = this.#begun.map(([first, last, period = this.#periodMs]) => {
+      const distance = Math.max(first - at, at - last);
+      if (distance >= Math.min(period, this.#periodMs) / 2) return "no";
+      if (isDueTime && (period === this.#periodMs ? distance > REPEATED_HOUR_MS : distance >= SKEW_MS)) return "no";
+      // A series that starts at 0 stands for ticks that the record has forgotten.
+      if (first === 0 && distance < 0) return "maybe";
+      const offset = Math.abs(last - at) % period;
+      return Math.min(Math.abs(distance), offset, period - offset) < SKEW_MS ? "yes" : "maybe";
+    });
+    return answers.includes("yes") ? "yes" : answers.includes("maybe") ? "maybe" : "no";
   }
 
+  /** Whether a later tick has begun. Ticks in the future come from a wrong clock, and must not block the job. */
   hasBegunAfter(at: number): boolean {
-    return this.#begun.some(([first]) => first > at);
+    return this.#begun.some(([first]) => first > at && !this.isInFuture(first));
+  }
+
+  isInFuture(at: number): boolean {
+    return at > Date.now() + this.#periodMs;
   }
 
   /** Records the start of a run, runs it, and records its outcome. If `job` throws, that outcome stays unknown. */
@@ -124,7 +145,7 @@ export class LastTick {
       this.#latest = { at, attempt, outcome, savedAt: Date.now(), by: processName(), begun };
       const value = RECORD.encode(this.#latest, "tick");
       return untilSuccess({ clock: raw.calls.clock, signal: this.#lock.lost, onRetry: raw.calls.events.warn }, () =>
-        raw.put(this.#key, value, { lease: NO_LEASE, guards }),
+        raw.put(this.key, value, { lease: NO_LEASE, guards }),
       );
     };
     task.stop.signal.throwIfAborted();
@@ -155,7 +176,7 @@ export class LastTick {
    * whose jobs all outlast their TTL would repeat the tick one after another.
    */
   async #replaceStart(end: TickRecord, signal: AbortSignal): Promise<void> {
-    const [{ raw }, key] = [this.#scope, this.#key];
+    const [{ raw }, key] = [this.#scope, this.key];
     const then = [{ put: key, value: RECORD.encode(end, "tick") }];
     while (end.outcome !== "unknown") {
       const [item] = (await raw.read(getQuery(keyFromText(key)), { signal })).items;

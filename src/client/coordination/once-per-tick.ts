@@ -29,7 +29,7 @@ export async function oncePerTick<V>(
 ): Promise<boolean> {
   const { everyMs, at = new Date(), catchUp = false, ...lockOptions } = options;
   const fullName = scope.namespace.prefix + name;
-  const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp });
+  const tick = new Tick(job, { at: at.getTime(), isDueTime: options.at !== undefined, everyMs, catchUp });
   const leave = tick.join(scope.coordination.ticks, fullName);
   const stop = new EitherSignal(scope.ended, options.signal, tick.overtaken);
   let hasStarted = false;
@@ -56,6 +56,8 @@ export async function oncePerTick<V>(
 
 interface Schedule {
   readonly at: number;
+  /** Whether the caller has passed `at`. Otherwise it is the time of the call. */
+  readonly isDueTime: boolean;
   readonly everyMs: number;
   readonly catchUp: boolean;
 }
@@ -105,17 +107,22 @@ class Tick<V> {
 
   /** Repeats a tick that its process left unfinished, and then runs this one unless it has begun or is stale. */
   async runIfDue(lock: Lock, scope: HeldScope<V>): Promise<void> {
-    const { at, everyMs, catchUp } = this.#schedule;
+    const { at, isDueTime, everyMs, catchUp } = this.#schedule;
     const record = new LastTick(lock, scope, everyMs);
     const run = (attempt: Attempt): Promise<void> => this.#run(record, lock, scope, attempt);
     if (this.lateRecord !== null) await orAborted(this.lateRecord, scope.task.stop.signal);
     const last = await record.read();
+    if (last !== null && record.isInFuture(last.at))
+      warnSkipped(scope, lock.name, last.at, "has run ahead of its time, and will not run again. Check the clocks");
     if (last?.outcome === "unknown" && last.at !== this.ranAt) {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
       if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
       else warnSkipped(scope, lock.name, last.at, problem);
     }
-    if (record.hasBegun(at)) return;
+    const hasBegun = record.hasBegun(at, isDueTime);
+    if (hasBegun === "maybe")
+      warnSkipped(scope, lock.name, at, "is too close to a tick that has begun, so it counts as the same one");
+    if (hasBegun !== "no") return;
     // A tick is also stale if an earlier run blocked it for over a period. `overtaken` misses that case if the
     // scheduler awaits each call, because such a scheduler sends no later tick.
     const blockedMs = Math.min(last?.savedAt ?? 0, Date.now()) - this.#calledAt;

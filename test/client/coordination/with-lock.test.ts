@@ -156,10 +156,11 @@ describe("oncePerTick", () => {
   });
 
   it("remembers a bounded number of gaps, and repeats no tick that it has forgotten", async () => {
-    const { client } = await start();
+    const { client, warnings } = await start();
     const runs = (minute: number) => client.oncePerTick("job", () => {}, { ...at(60 * minute), catchUp: true });
     for (let minute = 2; minute <= 40; minute += 2) await runs(minute);
     expect([await runs(2), await runs(9), await runs(11)]).toEqual([false, false, true]);
+    expect(warnings).toHaveLength(2);
   });
 
   it("repeats the tick of a replica that stopped, before a later one", async () => {
