@@ -11,7 +11,7 @@ import { signalProcess } from "./signals.ts";
  *
  * A search can be slow or hang. So a timer stops the command's group and descendants by itself, without `grep` and
  * `awk`. It kills them only after 5 s, because the search needs them to find their sessions. A search that still runs a
- * minute later is given up.
+ * minute later is given up. If synod dies before its first timer, it has started no command, and the script ends.
  *
  * ALRM cancels a timer. The trap makes a canceled timer wait for its `sleep`. Otherwise each renewal would orphan a
  * process, which PID 1 of a container may never reap.
@@ -33,7 +33,7 @@ run_timers() {
   done
   echo terminate
   while sleep 1; do echo search; done &
-  wait $timer; sleep 60; kill -s KILL 0
+  [ -z "$timer" ] || { wait $timer; sleep 60; }; kill -s KILL 0
 }`;
 
 /**
@@ -42,7 +42,7 @@ run_timers() {
  * SIGKILL takes several rounds, because a process can start another between a search and the signal.
  *
  * synod can die after it has started the command, and before it has named the job. On Linux, `search` then finds the
- * command by the lock's key in its environment. $id is the random end of that key.
+ * command by the lock's key in its environment. $id is the random part of that key.
  */
 const SIGNAL_JOB = `
 search() {
@@ -78,7 +78,7 @@ const SCRIPT = `
 trap '' HUP INT QUIT TERM PIPE USR1 USR2
 id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= all=
 ${FIND_PROCESSES}
-signal_group() { [ -z "$runId" ] && for group in $command; do kill "-$1" "-$group"; done; }
+signal_group() { [ -z "$runId" ] && [ -n "$command" ] && for group in $command; do kill "-$1" "-$group"; done; }
 ${RUN_TIMERS}
 ${SIGNAL_JOB}
 run_timers <&3 | signal_job &`;
@@ -97,9 +97,11 @@ export class Watchdog {
 
   /** `lockKey` is the SYNOD_LOCK_KEY of the command, which starts once the watchdog is ready. */
   constructor(lockKey: string, runId: string | null = null) {
-    const args = [lockKey.slice(lockKey.lastIndexOf("/") + 1), runId ?? "", String(ownStat()?.session ?? "")];
+    // The watchdog's command line avoids the word "synod", so that it survives `pkill -9 -f synod`.
+    const id = lockKey.slice(lockKey.lastIndexOf("/") + 1).replace("~synod", "~");
+    const args = [id, runId ?? "", String(ownStat()?.session ?? "")];
     // Start the watchdog in its own process group, so that a signal to synod's group does not reach it.
-    const shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", ...args], {
+    const shell = spawn("/bin/sh", ["-c", SCRIPT, "job-watchdog", ...args], {
       detached: true,
       env: scriptEnvironment(),
       stdio: ["ignore", "ignore", "ignore", "pipe"],

@@ -1,0 +1,39 @@
+// synod is killed at each step of `runWhileHeld`, from the start of its watchdog to that of its command.
+import { randomUUID } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "vitest";
+import { readProc } from "../../../src/cli/child-command/process-stat.ts";
+import { signalProcess } from "../../../src/cli/child-command/signals.ts";
+import { Program } from "../../harness/program.ts";
+
+const SOURCES = join(import.meta.dirname, "../../../src/cli/child-command");
+
+const STEPS = [
+  ["the watchdog's start", "const watchdog = new Watchdog(key, runId)"],
+  ["the request for the first timer", "watchdog.extend(600_000)"],
+  ["the first timer's start", "await watchdog.ready"],
+  ["the command's start", "let roots; new Job(['sleep', '600'], runId, { SYNOD_LOCK_KEY: key }, (r) => (roots = r))"],
+  ["the naming of the job", "watchdog.guard(roots)"],
+  ["the second timer", "watchdog.extend(600_000)"],
+] as const;
+
+describe.runIf(process.platform === "linux").concurrent.for(["no run id", "a run id"])("with %s", (kind) => {
+  it.for(STEPS)("no process stays if synod is killed after %s", async (step, { expect, onTestFinished }) => {
+    const id = randomUUID();
+    const script = [
+      `import { Job } from ${JSON.stringify(join(SOURCES, "job.ts"))}`,
+      `import { Watchdog } from ${JSON.stringify(join(SOURCES, "watchdog.ts"))}`,
+      `const [key, runId] = ${JSON.stringify([`job/${id}`, kind === "a run id" ? randomUUID() : null])}`,
+      ...STEPS.slice(0, STEPS.indexOf(step) + 1).map(([, code]) => code),
+      "process.kill(process.pid, 'SIGKILL')",
+    ].join(";\n");
+    // PATH is the only variable that the watchdog gets.
+    const env = { PATH: `${process.env["PATH"]}:/${id}` };
+    const left = (): string[] => readdirSync("/proc").filter((pid) => readProc(pid, "environ").includes(`:/${id}`));
+    onTestFinished(() => left().forEach((pid) => signalProcess(Number(pid), "SIGKILL")));
+    const synod = new Program([process.execPath, "--input-type=module", "--eval", script], env);
+    await expect.poll(() => synod.child.signalCode ?? synod.child.exitCode).toBe("SIGKILL");
+    await expect.poll(left, { timeout: 30_000 }).toEqual([]);
+  });
+});
