@@ -30,7 +30,7 @@ Example: run a nightly job once, although three machines start it
   synod lock --once-in 3600 nightly-backup -- ./backup.sh
 `;
 
-/** How far a recorded success may lie in the future. A shorter period of `--once-in` lowers this limit. */
+/** The limit on how far a recorded success lies in the future. A shorter period of `--once-in` lowers it. */
 const MAX_SKEW_MS = 5 * 60_000;
 
 export function lockCommand(): Command {

@@ -50,5 +50,7 @@ async function register(
   const failed = new Promise<never>((_, reject) => {
     scope.coordination.register(key, value, options).catch((error: unknown) => stop.aborted || reject(error));
   });
-  return command.length > 0 ? runCommand(command, failed) : Promise.race([failed, untilAborted(stop).then(() => 0)]);
+  return command.length > 0
+    ? runCommand(command, failed, stop)
+    : Promise.race([failed, untilAborted(stop).then(() => 0)]);
 }

@@ -19,7 +19,7 @@ const LEFT_OUT = [
 ];
 
 /** No library starts the programs in these directories. */
-const ONLY_FOR_COMMANDS = [join("backup", "archiver")];
+const ONLY_FOR_COMMANDS = [join("backup", "archiver"), join("cli", "child-command")];
 
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own directory. */
 function findPrograms(leftOut) {

@@ -51,7 +51,7 @@ async function endsWithin(job: Job, limitMs: number, interrupted: AbortSignal, p
   const untilMs = performance.now() + limitMs;
   while (!interrupted.aborted && performance.now() < untilMs) {
     // Handle a signal that has arrived during the search. If it went to the whole service, it has also ended the job.
-    if (job.search().length === 0) return await setImmediate().then(() => !interrupted.aborted);
+    if (job.search().all.length === 0) return await setImmediate().then(() => !interrupted.aborted);
     await pause(systemClock, Math.min(pollMs, Math.max(0, untilMs - performance.now())), interrupted);
   }
   return false;

@@ -20,6 +20,10 @@ export interface JobProcesses {
   readonly all: readonly Pick<ProcessStat, "pid" | "name">[];
   /** The sessions of the job's processes, except synod's. */
   readonly sessions: readonly number[];
+  /** Those of `sessions` in which the command itself has a child. */
+  readonly childSessions: readonly number[];
+  /** All processes of the machine. */
+  readonly table: readonly ProcessStat[];
 }
 
 /** Finds the processes of a job. `runId` is null unless the command shares synod's terminal. */
@@ -28,7 +32,7 @@ export function findProcesses(roots: JobRoots, runId: string | null): JobProcess
   const own = ownStat();
   if (own === null && runId !== null) {
     const pids = findWithShell(roots, runId) ?? (command === null ? [] : [command]);
-    return { pids, all: pids.map((pid) => ({ pid, name: "process" })), sessions: [] };
+    return { pids, all: pids.map((pid) => ({ pid, name: "process" })), sessions: [], childSessions: [], table: [] };
   }
   const table = own === null ? [] : listProcesses();
   const children = Map.groupBy(table, ({ parent }) => parent);
@@ -52,10 +56,21 @@ export function findProcesses(roots: JobRoots, runId: string | null): JobProcess
   const isInGroup = ({ group }: ProcessStat): boolean => group === (runId === null ? command : own?.group);
   const pids = [...first].filter((each) => runId !== null || !isInGroup(each)).map(({ pid }) => pid);
   const all = [...job].filter((each) => each.isRunning && (isInGroup(each) || signalProcess(each.pid, 0) === "sent"));
+  const childSessions = sessions.filter((id) => bySession.get(id)?.some(({ parent }) => parent === command));
+  const found = { pids, all, sessions, childSessions, table };
   // Signal 0 finds the command's group even if /proc is missing, or hides its processes, as `hidepid` can.
   if (runId !== null || command === null || table.some(isInGroup) || signalProcess(-command, 0) === "gone")
-    return { pids, all, sessions };
-  return { pids, all: [...all, { pid: -command, name: "process group" }], sessions: [...sessions, command] };
+    return found;
+  return { ...found, all: [...all, { pid: -command, name: "process group" }], sessions: [...sessions, command] };
+}
+
+/** The sessions that are not in the older `table`, and in which an orphan has the run id in its environment. */
+export function findNewOrphans(table: readonly ProcessStat[], runId: string): number[] {
+  const known = new Set([ownStat()?.session, ...table.map(({ session }) => session)]);
+  const isMarked = (pid: number): boolean => readProc(pid, "environ").includes(runId);
+  return (ownStat() === null ? [] : listProcesses())
+    .filter(({ pid, parent, session }) => !known.has(session) && isMarked(pid) && !isMarked(parent))
+    .map(({ session }) => session);
 }
 
 /**

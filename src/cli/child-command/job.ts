@@ -1,20 +1,37 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { setImmediate } from "node:timers/promises";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { pause } from "../../base/time/clock.ts";
 import { printNotice } from "../output.ts";
+import { CommandThread } from "./command-thread.ts";
 import { commandEnvironment } from "./environment.ts";
-import { findProcesses, type JobProcesses, type JobRoots } from "./job-processes.ts";
-import { exitCodeOf, onSignals, onStopSignal, reloadSignals, signalProcess, USER_SIGNALS } from "./signals.ts";
+import { findNewOrphans, findProcesses, type JobProcesses, type JobRoots } from "./job-processes.ts";
+import { listPids, ownStat, statOf } from "./process-stat.ts";
+import { onSignals, onStopSignal, reloadSignals, signalProcess, USER_SIGNALS } from "./signals.ts";
 import { isInForeground } from "./terminal.ts";
 
 /** How often a remembered session is checked. Once it is empty, the system may give its id to another program. */
 const FORGET_MS = 500;
 
+/** The pause between two snapshots. It grows with the machine's processes, so that they cost about 2% of a core. */
+export function snapshotPauseMs(): number {
+  return Math.max(100, 2 * listPids().length);
+}
+
+/** The result of a periodic search. It still shows which sessions were the job's after their parents have died. */
+type Snapshot = Pick<JobProcesses, "sessions" | "childSessions" | "table">;
+
 /** Exit codes of a command that could not be started, as in shells, `env` and `timeout`. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
+const MAX_SIGNAL = 64;
 
 /** A command and the processes that it starts. `job-processes.ts` says which those are. */
 export class Job {
-  #child: ChildProcess | undefined;
+  readonly #pid: number | undefined;
+  #hasExited = false;
+  /** Whether the command was still running when a stop signal came. */
+  #wasStopped = false;
+  #snapshot: Snapshot = { sessions: [], childSessions: [], table: [] };
   readonly #runId: string | null;
   readonly #onRoots: ((roots: JobRoots) => void) | undefined;
   #pids: readonly number[] = [];
@@ -28,32 +45,69 @@ export class Job {
    * Starts the command, with `variables` added to its environment. No shell is involved, because shells drop variables.
    * `runId` comes from `terminalRunId`. `onRoots` is called now, and after each search.
    */
-  constructor(command: readonly string[], runId: string | null, variables = {}, onRoots?: (roots: JobRoots) => void) {
+  constructor(
+    command: readonly string[],
+    runId: string | null,
+    variables = {},
+    onRoots?: (roots: JobRoots) => void,
+    thread = new CommandThread(),
+  ) {
     this.#runId = runId;
     this.#onRoots = onRoots;
     const [program = "", ...args] = command;
     const env: NodeJS.ProcessEnv = { ...commandEnvironment(), ...variables };
     // Keep the run id of an outer synod, whose lock covers this command too.
     if (runId !== null) env["SYNOD_RUN_ID"] = `${env["SYNOD_RUN_ID"] ?? ""} ${runId}`.trim();
-    this.exitCode = new Promise<number>((resolve, reject) => {
-      this.#child = spawn(program, args, { env, detached: runId === null, stdio: "inherit" });
-      this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "SIGKILL")));
-      this.#child.once("error", reject);
-    }).catch((error: NodeJS.ErrnoException) => {
-      printNotice(`synod: cannot run ${program}: ${error.message}\n`);
-      return error.code === "ENOENT" ? NOT_FOUND : NOT_EXECUTABLE;
-    });
-    if (runId === null && this.#child?.pid !== undefined) this.#sessions = [this.#child.pid];
-    onRoots?.(this.#roots);
+    const { pid, exitCode } = thread.start(program, args, { env, detached: runId === null, stdio: "inherit" });
+    this.#pid = pid;
+    this.exitCode = exitCode.then(
+      (code) => this.#onExit(code),
+      (error: NodeJS.ErrnoException) => {
+        printNotice(`synod: cannot run ${program}: ${error.message}\n`);
+        return error.code === "ENOENT" ? NOT_FOUND : NOT_EXECUTABLE;
+      },
+    );
+    if (runId === null && pid !== undefined) this.#sessions = [pid];
+    this.#report();
   }
 
   /** Whether the command has exited, or could not be started. */
   get hasExited(): boolean {
-    return this.#child?.pid === undefined || (this.#child.exitCode ?? this.#child.signalCode) !== null;
+    return this.#pid === undefined || this.#hasExited;
+  }
+
+  /** Keeps the workers of a command that has crashed in the job. They did not lose their parent on purpose. */
+  #onExit(code: number): number {
+    this.#hasExited = true;
+    const wasKilled = code > 128 && code <= 128 + MAX_SIGNAL && !this.#wasStopped;
+    if (wasKilled) this.#remember([...this.#snapshot.sessions, ...this.#newOrphans()]);
+    else if (code !== 0) this.#remember(this.#snapshot.childSessions);
+    return code;
+  }
+
+  #newOrphans(): number[] {
+    return this.#runId === null ? [] : findNewOrphans(this.#snapshot.table, this.#runId);
+  }
+
+  #remember(sessions: readonly number[]): void {
+    this.#sessions = [...new Set([...this.#sessions, ...sessions.filter((session) => session !== this.#pid)])];
+    this.#report();
+  }
+
+  /** Calls `onRoots`. The snapshot's sessions are included, because the command can be killed together with synod. */
+  #report(): void {
+    const roots = this.#roots;
+    const recent = this.#snapshot.sessions.filter((session) => session !== this.#pid);
+    this.#onRoots?.({ ...roots, sessions: [...roots.sessions, ...recent] });
+  }
+
+  /** Whether the command has ended, and `#onExit` still needs the snapshot from before that. */
+  get #isExitPending(): boolean {
+    return !this.hasExited && statOf(String(this.#pid))?.isRunning !== true;
   }
 
   get #roots(): JobRoots {
-    const pid = this.#child?.pid ?? Number.NaN;
+    const pid = this.#pid ?? Number.NaN;
     // The system reuses the command's pid only once its session is empty, which a paused synod may not have seen.
     const isReused = this.hasExited && signalProcess(pid, 0) !== "gone";
     const sessions = this.#sessions.filter((session) => session !== pid || !isReused);
@@ -62,13 +116,27 @@ export class Job {
   }
 
   /** Finds the job's processes, and forgets the sessions that are empty. It adds new ones only with `remember`. */
-  search({ remember = false } = {}): JobProcesses["all"] {
-    const { pids, all, sessions } = findProcesses(this.#roots, this.#runId);
-    this.processes = all;
-    this.#pids = pids;
-    this.#sessions = sessions.filter((session) => remember || this.#sessions.includes(session));
-    this.#onRoots?.(this.#roots);
-    return all;
+  search({ remember = false } = {}): JobProcesses {
+    const found = findProcesses(this.#roots, this.#runId);
+    this.processes = found.all;
+    this.#pids = found.pids;
+    this.#sessions = found.sessions.filter((session) => remember || this.#sessions.includes(session));
+    this.#report();
+    return found;
+  }
+
+  /** Takes snapshots until `signal` is aborted. Without /proc, a search finds no sessions. */
+  async #takeSnapshots(signal: AbortSignal): Promise<void> {
+    while (ownStat() !== null) {
+      const limitMs = this.#sessions.some((session) => session !== this.#pid) ? FORGET_MS : Infinity;
+      await pause(systemClock, Math.min(limitMs, snapshotPauseMs()), signal);
+      if (signal.aborted) return;
+      const found = this.search();
+      // Handle a signal that has arrived during the search first, because it needs the snapshot from before.
+      await setImmediate();
+      if (!this.#isExitPending) this.#snapshot = found;
+      this.#report();
+    }
   }
 
   /**
@@ -76,19 +144,25 @@ export class Job {
    * the command alone, because they would end children that do not expect them.
    */
   forwardSignals(): () => void {
-    const forget = (): unknown => this.#sessions.some((session) => session !== this.#child?.pid) && this.search();
-    const timer = setInterval(forget, FORGET_MS);
+    const over = new AbortController();
+    void this.#takeSnapshots(over.signal);
     const cleanUp = [
-      () => clearInterval(timer),
+      () => over.abort(),
       onStopSignal((signal) => {
+        // The signal may have ended a worker's parent already. A terminal sends all but SIGTERM to the job directly.
+        this.#remember([...this.#snapshot.sessions, ...(signal === "SIGTERM" ? [] : this.#newOrphans())]);
         this.search({ remember: true });
+        this.#wasStopped ||= !this.#isExitPending;
         if (this.#runId === null) return this.#signalGroup(signal);
         // Do not forward Ctrl-C: the terminal has already sent it to the command, and many programs skip their clean-up
         // after a second one.
         const isKeyPress = ["SIGINT", "SIGQUIT"].includes(signal) && isInForeground();
         if (!isKeyPress) for (const pid of this.#pids) signalProcess(pid, signal);
       }),
-      onSignals([...reloadSignals, ...USER_SIGNALS], (signal) => this.#child?.kill(signal)),
+      onSignals(
+        [...reloadSignals, ...USER_SIGNALS],
+        (signal) => this.hasExited || signalProcess(Number(this.#pid), signal),
+      ),
     ];
     return () => cleanUp.forEach((step) => step());
   }
@@ -106,7 +180,7 @@ export class Job {
    */
   signalAll(signal: "SIGSTOP" | "SIGKILL"): boolean {
     this.#signalGroup("SIGSTOP");
-    const left = this.search({ remember: true }).filter(
+    const left = this.search({ remember: true }).all.filter(
       ({ pid }) => signalProcess(pid, signal) === "denied" || pid > 0,
     );
     this.#signalGroup(signal);

@@ -3,6 +3,7 @@ import { EitherSignal, untilAborted } from "../../base/time/abort-signals.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { printNotice } from "../output.ts";
+import { CommandThread } from "./command-thread.ts";
 import { endJob, waitForJob } from "./job-end.ts";
 import { Job } from "./job.ts";
 import { exitCodeOf, onStopSignal } from "./signals.ts";
@@ -48,21 +49,27 @@ export async function runWhileHeld(
   { waitsForJob = false, failsIfStopped = false }: SuccessRules = {},
 ): Promise<Outcome> {
   const runId = terminalRunId();
+  const thread = new CommandThread();
   const watchdog = new Watchdog(lock.key, runId);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
   const stop = new AbortController();
   const interrupted = new EitherSignal(stop.signal, lock.lost);
-  const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => stop.abort(signal)), () => watchdog.stop()];
+  const cleanUp = [
+    lock.onRenewed(extend),
+    onStopSignal((signal) => stop.abort(signal)),
+    () => watchdog.stop(),
+    () => thread.close(),
+  ];
   try {
     extend();
     // Wait for the watchdog, which kills the job before the lock expires even if synod hangs or dies.
-    await watchdog.ready;
+    await Promise.all([watchdog.ready, thread.ready]);
     // Check that the lock is still held, because this process may have been suspended since it took the lock.
     const isHeld = await isConfirmed(lock);
     if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
     if (!isHeld) return null;
     const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
-    const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots));
+    const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots), thread);
     extend();
     cleanUp.push(job.forwardSignals());
     let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);

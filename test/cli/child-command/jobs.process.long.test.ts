@@ -4,9 +4,11 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { readProc } from "../../../src/cli/child-command/process-stat.ts";
+import { snapshotPauseMs } from "../../../src/cli/child-command/job.ts";
+import { readProc, statOf } from "../../../src/cli/child-command/process-stat.ts";
 import { signalProcess } from "../../../src/cli/child-command/signals.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { type Cluster, startCluster } from "../../../src/local/testing/index.ts";
@@ -150,6 +152,95 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     const run = await start("lock", `su nobody -s /bin/sh -c 'sh -c "$WORKER" & wait'`, { session: "on a terminal" });
     await run.number("worker");
     run.child.stdin?.write("\u0003");
+    expect(await endsBeforeRival(run)).toBe(true);
+  });
+
+  describe.each(["lock", "elect", "register"])("of %s, whose worker has a session of its own,", (command) => {
+    const PARENT = `perl -MPOSIX -e '$| = 1; print "command $$.\\n"; fork or setsid, exec "sh", "-c", $ENV{WORKER};
+      $SIG{USR1} = sub { exit 3 }; sleep 600'`;
+    const commandOf = ({ output }: Run): number => Number(/command (\d+)/.exec(output)?.[1]);
+    const groupOf = async (run: Run): Promise<number> => Number(statOf(String(await run.number("synod")))?.group);
+    const FROM_THE_TERMINAL: Record<string, (run: Run) => unknown> = {
+      "a closed terminal": (run) => run.child.kill("SIGKILL"),
+      "Ctrl-C": (run) => run.child.stdin?.write("\u0003"),
+      "SIGTERM to the group": async (run) => process.kill(-(await groupOf(run)), "SIGTERM"),
+      "SIGKILL to the command": (run) => process.kill(commandOf(run), "SIGKILL"),
+    };
+
+    /** Whether the worker has ended once the lock is free, or once `register` has exited. */
+    async function endsInTime(run: Run): Promise<boolean> {
+      if (command !== "register") return await endsBeforeRival(run);
+      const synod = await run.number("synod");
+      await expect.poll(() => isAlive(synod)).toBe(false);
+      return !isAlive(await run.number("worker"));
+    }
+
+    /** Starts a daemon and then the parent, and waits until synod has searched twice since. */
+    async function startAndSettle(script: string, session: (typeof SESSIONS)[number]) {
+      const daemon = `setsid -f sh -c 'echo "daemon $$."; exec sleep 600'`;
+      const run = await start(`${command} --ttl 6`, `${daemon}; ${script}`, { session });
+      await Promise.all([run.number("worker"), run.number("daemon")]);
+      await setTimeout(2 * snapshotPauseMs() + 1_000);
+      return run;
+    }
+
+    it("ends it on a terminal, although its parent dies as soon as it has started", async () => {
+      await forAll(FROM_THE_TERMINAL, async (cause) => {
+        const run = await start(command, `exec ${PARENT}`, { session: "on a terminal" });
+        await run.number("worker");
+        await cause(run);
+        return await endsInTime(run);
+      });
+    });
+
+    it("ends it, and spares a daemon, however its parent dies", async () => {
+      const [exec, terminal] = [`exec ${PARENT}`, "on a terminal"] as const;
+      const signal = (name: NodeJS.Signals) => (run: Run) => process.kill(commandOf(run), name);
+      const cases: Record<string, readonly [string, (typeof SESSIONS)[number], (run: Run) => unknown]> = {
+        "SIGKILL without a terminal": [exec, "without a terminal", signal("SIGKILL")],
+        "a failure": [exec, "without a terminal", signal("SIGUSR1")],
+        "a worker without the environment": [`exec env -i WORKER="$WORKER" ${PARENT}`, terminal, signal("SIGHUP")],
+        "a script that handles SIGHUP": [`trap 'sleep 1' HUP; ${PARENT}`, terminal, (run) => run.child.kill("SIGKILL")],
+      };
+      for (const [name, cause] of Object.entries(FROM_THE_TERMINAL)) cases[name] = [exec, terminal, cause];
+      if (command !== "register")
+        cases["SIGKILL to the group"] = [exec, terminal, async (run) => process.kill(-(await groupOf(run)), "SIGKILL")];
+      await forAll(cases, async ([script, session, cause]) => {
+        const run = await startAndSettle(script, session);
+        await cause(run);
+        return (await endsInTime(run)) && isAlive(await run.number("daemon"));
+      });
+    });
+  });
+
+  it.each(["lock --once-in 3600", "elect", "register"])(
+    "is no success for %s if signal 40 kills it",
+    async (command) => {
+      const run = await start(command, "kill -40 $$");
+      expect([await run.number("exit"), await hasRecordedSuccess(run)]).toEqual([168, false]);
+    },
+  );
+
+  it.each(["lock", "register"])("runs under %s in a working directory that was deleted", async (command) => {
+    const run = await start(
+      "lock",
+      `mkdir gone; cd gone; rmdir ../gone; $SYNOD ${command} "inner-$$" $VALUE -- sh -c 'exit 3'`,
+      { env: { VALUE: command === "lock" ? "" : "here" } },
+    );
+    expect(await run.number("exit")).toBe(3);
+  });
+
+  it("spares the daemon of a starter such as pg_ctl, although the script fails right afterward", async () => {
+    const run = await start("lock", `sh -c 'setsid sh -c "$WORKER" & sleep 2'; exit 3`);
+    expect([await run.number("exit"), isAlive(await run.number("worker"))]).toEqual([3, true]);
+  });
+
+  it("ends although all processes whose command line names synod are killed", async () => {
+    const run = await start("lock --ttl 4", 'exec sh -c "$WORKER"');
+    await run.number("worker");
+    for (const pid of run.processes())
+      if (readProc(pid, "cmdline").includes("synod") || pid === (await run.number("synod")))
+        signalProcess(pid, "SIGKILL");
     expect(await endsBeforeRival(run)).toBe(true);
   });
 

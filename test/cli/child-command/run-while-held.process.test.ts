@@ -2,6 +2,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { Job } from "../../../src/cli/child-command/job.ts";
 import { type HeldLock, runWhileHeld } from "../../../src/cli/child-command/run-while-held.ts";
 import { isAlive, Scratch } from "../../harness/program.ts";
 import { eventually } from "../../server/http/fixture.ts";
@@ -56,6 +57,16 @@ describe("a command under a lock", () => {
     expect(await runScript(new FakeLock(), script).outcome).toBe(42);
     expect(await runScript(new FakeLock(), "kill -s KILL $$").outcome).toBe(137);
     expect(await runWhileHeld(new FakeLock(), ["/nowhere"])).toBe(127);
+  });
+
+  it.runIf(process.platform === "linux")("exits with 128 + N for each signal N that ends it", async () => {
+    // The signals 17 to 23 and 28 end no process, and the C library reserves 32 and 33.
+    const all = Array.from({ length: 64 }, (_, index) => index + 1);
+    const deadly = all.filter((signal) => (signal < 17 || signal > 23) && ![28, 32, 33].includes(signal));
+    const codes: number[] = [];
+    for (const signal of deadly)
+      codes.push(await new Job(["sh", "-c", `ulimit -c 0; kill -${signal} $$`], null).exitCode);
+    expect(codes).toEqual(deadly.map((signal) => 128 + signal));
   });
 
   it("has ended only when its children have, too", async () => {

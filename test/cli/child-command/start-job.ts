@@ -55,7 +55,7 @@ export class JobRun extends Program {
   }
 
   /** The number in the first line such as `worker 4711.`, once that is printed. */
-  async number(name: "synod" | "neighbor" | "worker" | "exit"): Promise<number> {
+  async number(name: "synod" | "neighbor" | "worker" | "daemon" | "exit"): Promise<number> {
     const pattern = new RegExp(`${name} (\\d+)\\.`);
     await this.says(pattern);
     return Number(pattern.exec(this.output)?.[1]);
