@@ -164,9 +164,9 @@ export interface SemaphoreOptions extends LockOptions {
 
 /** The options of `oncePerTick`. */
 export interface TickOptions extends ElectionOptions {
-  /** The shortest time between two ticks of the schedule. Calls within half of it belong to the same tick. */
+  /** The shortest time between two ticks of the schedule. Calls less than half of it apart belong to the same tick. */
   readonly everyMs: number;
-  /** When the tick was due, if your scheduler tells you. Default: now. */
+  /** When the tick was due, if your scheduler tells you. Times more than an hour apart are two ticks. Default: now. */
   readonly at?: Date;
   /**
    * Also runs stale ticks, in order. Up to 100 wait in one process, and further calls fail with `SYNOD_ERR_BUSY`. A
