@@ -44,6 +44,28 @@ it("an export keeps a key whose TTL was set again after its revision", async () 
   expect(linesOf(output)[0]).toEqual({ key: "session", value: "old", ttlMs: 2 * DAY_MS });
 });
 
+it("an export keeps a key that has become permanent after its revision", async () => {
+  const { client, url } = await start();
+  const { revision } = await client.put("plan", "trial", { ttlMs: DAY_MS });
+  await client.put("plan", "paid");
+  const { output } = await kv(url, ["export", "--revision", String(revision)]);
+  expect(linesOf(output)[0]).toEqual({ key: "plan", value: "trial" });
+});
+
+it("an import overwrites a key that gets a new TTL before each of its writes", async () => {
+  const { client, url, service } = await start();
+  const write = service.write.bind(service);
+  service.write = (command, done) => {
+    const put = { type: "put", key: Buffer.from("busy"), value: Buffer.from("old"), lease: 0n, ttlMs: DAY_MS } as const;
+    const transaction = { compares: [], success: [{ ...put, returnPrevious: false }], failure: [] };
+    if (Buffer.from(command).includes("imported"))
+      service.execute({ type: "transaction", transaction, retry: { kind: "none" } });
+    write(command, done);
+  };
+  const { output } = await kv(url, ["import", "--yes"], fileOf({ key: "busy", value: "imported" }));
+  expect([String(output), (await client.get("busy"))?.value]).toEqual(["Imported 1 key.\n", "imported"]);
+});
+
 it("an import leaves a key on a granted lease alone, even if it appears after the comparison", async () => {
   const { client, url, service } = await start();
   const { id } = await client.grantLease({ ttlMs: 60_000 });

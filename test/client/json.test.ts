@@ -53,6 +53,7 @@ describe("a write of JSON", () => {
     ["an instance with toJSON", new Price(), { cents: 250 }],
     ["a field that is undefined", { a: undefined }, {}],
     ["a date", new Date(0), "1970-01-01T00:00:00.000Z"],
+    ["a match", /(\d)\.(\d)/.exec("v1.2"), ["1.2", "1", "2"]],
     ["a symbol beside the data", { a: 1, [Symbol("kind")]: 2 }, { a: 1 }],
     ["an empty query", parse(""), {}],
     ["an empty object with an empty prototype", Object.create(Object.create(null)), {}],
@@ -165,6 +166,7 @@ describe("an update of JSON", () => {
 
   it.for([
     ["turns seconds into milliseconds", z.number().transform((seconds) => seconds * 1_000), 5_000],
+    ["turns milliseconds into seconds", z.number().transform((ms) => Math.round(ms / 1_000)), 5_000],
     ["drops a field of the result", z.object({ n: z.number() }), { n: 1, extra: 2 }],
   ] as const)("is refused if the schema %s", async ([, schema, result]) => {
     const { client } = await start();
@@ -172,17 +174,29 @@ describe("an update of JSON", () => {
     expect(await client.get("a")).toBeNull();
   });
 
-  it("accepts a schema that leaves out a null", async () => {
-    const { client } = await start();
-    const json = client.json<object>(
-      z.object({
-        note: z
-          .string()
-          .nullish()
-          .transform((note) => note ?? undefined),
-      }),
-    );
-    expect((await json.update("a", () => ({ note: null }))).value).toEqual({});
+  const retry = z.object({ max: z.number().default(3), delayMs: z.number().optional() });
+  const optional = z
+    .string()
+    .nullable()
+    .transform((note) => note || undefined)
+    .optional();
+
+  it.for([
+    ["has a default in another order", retry.default({ delayMs: 9, max: 1 }), undefined, { max: 1, delayMs: 9 }],
+    ["has defaults within a default", retry.default({} as never), undefined, { max: 3 }],
+    ["leaves out a null", optional, null, undefined],
+    ["leaves out an empty string", optional, "", undefined],
+    ["removes duplicates", z.array(z.number()).transform((all) => [...new Set(all)]), [1, 1, 2], [1, 2]],
+  ] as const)("works, twice, if the schema %s", async ([, field, given, stored]) => {
+    const json = (await start()).client.json<object>(z.object({ field }));
+    await json.update("a", () => ({ field: given }));
+    expect((await json.update("a", (old = {}) => old)).value).toEqual({ field: stored });
+  });
+
+  it("works on a value that put has stored with spaces, if the schema trims", async () => {
+    const json = (await start()).client.json(z.string().trim());
+    await json.put("a", " Anna ");
+    expect((await json.update("a", (name) => `${name}!`)).value).toBe("Anna!");
   });
 
   it("returns what get does, again and again, if the schema trims, coerces and adds defaults", async () => {

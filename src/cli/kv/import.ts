@@ -5,10 +5,10 @@ import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backu
 import { pairsOf } from "../../backup/export/key-lines.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { Preview } from "../../backup/revert/preview.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
+import { IMPLICIT_IDS } from "../../store/leases/lease-table.ts";
 import { type KeyRecord, NO_LEASE } from "../../store/records.ts";
 import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import { connectRaw } from "../connect.ts";
@@ -17,8 +17,6 @@ import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
 import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, ttlsIn, writeOptionsOf } from "./calls.ts";
 import { standardInput } from "./input.ts";
-
-const MAX_ATTEMPTS = 100;
 
 interface ImportFlags extends GuardFlags {
   readonly limit: number;
@@ -91,19 +89,17 @@ async function writableIn(client: RawClient, batch: readonly Pair[]): Promise<Co
   return pairs.filter(({ key }) => !held.has(key));
 }
 
-/** Writes each key only while it has the lease that was read, at first none. Resolves with the number of writes. */
+/** Writes each key only while it has no lease, or else the TTL that was read. Resolves with the number of writes. */
 async function writeBatch(client: RawClient, batch: readonly Pair[], guards: readonly LockGuard[]): Promise<number> {
+  const { greater, less } = IMPLICIT_IDS;
   let written = 0;
-  let pairs: readonly Compared[] = batch.filter(({ leased }) => !leased);
-  for (let attempt = 1; pairs.length > 0; attempt++) {
-    if (attempt > MAX_ATTEMPTS)
-      throw new SynodError("SYNOD_ERR_PRECONDITION", "A program keeps giving a key a new TTL. Stop it for the import.");
-    const then = pairs.map(({ key, value, ttlMs, now }) => ({
-      transaction: {
-        if: [{ key, lease: now?.lease ?? NO_LEASE }],
-        then: [{ put: key, value, ...(ttlMs && { ttlMs }) }],
-      },
-    }));
+  for (let pairs: readonly Compared[] = batch.filter(({ leased }) => !leased); pairs.length > 0;) {
+    const then = pairs.map(({ key, value, ttlMs, now }) => {
+      // Accept any implicit lease, because each put with a TTL makes a new one.
+      const leases = now?.lease ? [{ greater }, { less }] : [NO_LEASE];
+      const put = { put: key, value, ...(ttlMs && { ttlMs }) };
+      return { transaction: { if: leases.map((lease) => ({ key, lease })), then: [put] } };
+    });
     const { results } = await client.transaction({ then }, { guards });
     const refused = pairs.filter((_, index) => !(results[index] as TransactionResult).succeeded);
     written += pairs.length - refused.length;

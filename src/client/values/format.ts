@@ -37,6 +37,7 @@ export interface Format<Value> {
 type Refuse = (problem: string) => SynodError;
 
 const MAX_ISSUES = 3;
+const MAX_PASSES = 8;
 
 const ROUNDED = "Store such numbers as strings, or use client.text(), whose values keep every digit";
 
@@ -105,11 +106,7 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
     checkWhole(bytes, value, key) {
       if (losesDigits(TEXT.decode(bytes, key)))
         throw badValue(key, `has a number that an update would round. ${ROUNDED}`);
-      if (
-        schema === undefined ||
-        contains(JSON.parse(stringify(value, key)), ANY_JSON.decode(bytes, key), (a, b) => a === b)
-      )
-        return;
+      if (schema === undefined || contains(plain(value, key), ANY_JSON.decode(bytes, key))) return;
       throw badValue(
         key,
         "has parts that the schema drops or changes, so an update would lose them. Use a schema that keeps them, such as a looseObject",
@@ -117,12 +114,17 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
     },
     settle(given, path, key) {
       if (schema === undefined) return given;
-      const json = stringify(given, path);
-      const value = check(JSON.parse(json), refusing(path));
-      const settled = stringify(value, path);
-      if (!contains(JSON.parse(settled), JSON.parse(json), (kept, field) => kept !== undefined || field === null))
-        throw badValue(key, "would lose a field of the function's result, because the schema drops it");
-      if (stringify(check(JSON.parse(settled), refusing(path)), path) === settled) return value;
+      const read = (value: unknown): Value => check(plain(value, path), refusing(path));
+      let value = read(given);
+      const dropped = droppedField(plain(given, path), plain(value, path));
+      if (dropped !== undefined)
+        throw badValue(key, `would lose the field ${JSON.stringify(dropped)}, because the schema drops it`);
+      // A further pass may only add fields. It does if a default lacks the defaults within it.
+      for (let pass = 0; pass < MAX_PASSES; pass++) {
+        const [before, after] = [plain(value, path), plain((value = read(value)), path)];
+        if (isDeepStrictEqual(before, after)) return value;
+        if (!contains(after, before)) break;
+      }
       throw badValue(
         key,
         "would change with each read, because the schema transforms it. Convert it outside the schema",
@@ -147,10 +149,24 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null;
 }
 
-/** Whether `whole` has all fields of `part`, with values that `match`. It may have more, such as a schema's defaults. */
-function contains(whole: unknown, part: unknown, match: (whole: unknown, part: unknown) => boolean): boolean {
-  if (!isObject(part) || !isObject(whole)) return match(whole, part);
-  return Object.entries(part).every(([name, each]) => contains(whole[name], each, match));
+/** A value as JSON would store it. */
+function plain(value: unknown, path: string): unknown {
+  return JSON.parse(stringify(value, path));
+}
+
+/** Whether `whole` has all fields of `part`. It may have more, such as defaults, and its strings may be trimmed. */
+function contains(whole: unknown, part: unknown): boolean {
+  if (!isObject(part) || !isObject(whole)) return whole === part || (typeof part === "string" && whole === part.trim());
+  return Object.entries(part).every(([name, each]) => contains(whole[name], each));
+}
+
+/** The name of a field with data that `kept` lacks. A list that a schema has shortened on purpose has none. */
+function droppedField(given: unknown, kept: unknown): string | undefined {
+  if (!isObject(given) || !isObject(kept) || (Array.isArray(given) && given.length !== kept["length"]))
+    return undefined;
+  return Object.entries(given)
+    .map(([name, each]) => (kept[name] === undefined && (each ?? "") !== "" ? name : droppedField(each, kept[name])))
+    .find((name) => name !== undefined);
 }
 
 /** Whether `other` differs from `value` only where `again` does too, as in a default that is random. */

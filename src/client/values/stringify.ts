@@ -26,7 +26,11 @@ function lossIn(value: {} | null): string | null {
   const isPlain = isPlainObject(value);
   const kind = isPlain ? "Object" : Object.prototype.toString.call(value).slice("[object ".length, -1);
   if (value === null || kind === "Boolean") return null;
-  if (Array.isArray(value)) return Object.keys(value).length > value.length ? "is an array with named fields" : null;
+  if (Array.isArray(value)) {
+    // The result of a regular expression has named fields, such as `input`, which only describe the match.
+    const hasFields = Object.keys(value).length > value.length && !("input" in value && "index" in value);
+    return hasFields ? "is an array with named fields. To leave them out, write [...array]" : null;
+  }
   if (kind !== "Object") return `is of the type ${kind}`;
   if (inheritsData(value)) return "inherits fields";
   if (Object.keys(value).length > 0 || (isPlain && Reflect.ownKeys({ ...value }).length === 0)) return null;

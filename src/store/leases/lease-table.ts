@@ -38,11 +38,8 @@ const RECORD_BYTES = 1 + 4 * 8 + 2;
 const LEASE_BYTES = 256;
 /** The ids of implicit leases count up from here, far from the small ids that people choose by hand. */
 const FIRST_IMPLICIT_ID = 2n ** 62n;
-
-/** False for the ids that no implicit lease can have, which are nearly all others. */
-export function mayBeImplicit(id: LeaseId): boolean {
-  return id >= FIRST_IMPLICIT_ID && id - FIRST_IMPLICIT_ID <= Number.MAX_SAFE_INTEGER;
-}
+/** Every implicit lease has an id between these bounds. A granted one rarely does. */
+export const IMPLICIT_IDS = { greater: FIRST_IMPLICIT_ID - 1n, less: FIRST_IMPLICIT_ID + 2n ** 53n };
 
 function byExpiry(left: Lease, right: Lease): number {
   return left.endsAtMs - right.endsAtMs || (left.id < right.id ? -1 : left.id > right.id ? 1 : 0);
