@@ -540,7 +540,7 @@ export class PaxosCore {
   }
 
   /** A read-only view of the log, for reading chosen entries. */
-  get log(): Pick<ReplicaLog, "slice" | "truncatedThrough" | "isOnlyOnDisk"> {
+  get log(): Pick<ReplicaLog, "slice" | "truncatedThrough" | "deletedThrough" | "isOnlyOnDisk"> {
     return this.#context.log;
   }
 

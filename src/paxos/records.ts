@@ -78,6 +78,8 @@ export interface RecoveredState {
   readonly entries: readonly RecoveredEntry[];
   /** Every slot up to this one is chosen, and is held in the snapshot or in the log. */
   readonly chosenThrough: Slot;
+  /** The disk still has the chosen entries above this slot, although the snapshot covers them. */
+  readonly keptAbove?: Slot;
 }
 
 type Leaders = Pick<SnapshotHandle, "leaderBallot" | "leaderChanges">;

@@ -44,7 +44,7 @@ export class ReplicaLog {
   constructor(recovered: RecoveredState, appliedThrough = recovered.snapshot?.slot ?? (0 as Slot)) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
     this.#truncatedThrough = appliedThrough;
-    this.#deletedThrough = this.#snapshotSlot;
+    this.#deletedThrough = recovered.keptAbove ?? this.#snapshotSlot;
     this.#last = appliedThrough;
     this.#chosenThrough = appliedThrough;
     for (const { slot, ballot, value, learned } of recovered.entries) {

@@ -11,7 +11,7 @@ import { ACCEPTED, applyCommand, outcomeOf } from "./apply.ts";
 import type { Machine } from "./machine.ts";
 import { type MachineObserver, UserTable } from "./snapshots.ts";
 import { decode } from "./state/encoding.ts";
-import { State } from "./state/state.ts";
+import { hashOf, State } from "./state/state.ts";
 
 /**
  * The first byte of a command. `start` has a version u32 and the initial state. `execute` and `shrink` have a session's
@@ -77,6 +77,9 @@ export class UserState extends ReplicatedState<UserResult> {
   readonly #module: Machine;
   readonly #observer: MachineObserver;
   readonly #table: UserTable;
+  #userCodeSlot = 0;
+  /** The last slot in which the whole state was mixed into the checksum. */
+  #hashedSlot = 0;
 
   constructor(adapted: StateMachine<UserState, UserResult>, machine: Machine, observer: MachineObserver) {
     super(adapted);
@@ -113,6 +116,18 @@ export class UserState extends ReplicatedState<UserResult> {
 
   override get logChecksum(): number {
     return this.#table.logChecksum;
+  }
+
+  override get userCodeSlot(): number {
+    return this.#userCodeSlot;
+  }
+
+  override coversDataAt(slot: number): boolean {
+    return this.#table.compareAtMs === 0 || this.#hashedSlot > slot;
+  }
+
+  override hashData(): number {
+    return hashOf(this.#table.state.pieces());
   }
 
   protected override commandEnded(): void {
@@ -154,6 +169,7 @@ export class UserState extends ReplicatedState<UserResult> {
   }
 
   #ended(outcome: Uint8Array): UserResult {
+    this.#userCodeSlot = this.slot;
     if (outcome[0] === ACCEPTED)
       this.#table.compareAtMs ||= this.logTimeMs + COMPARE_MS * Math.ceil(this.#table.state.weight / 1e6);
     return { type: "applied", outcome };
@@ -168,6 +184,7 @@ export class UserState extends ReplicatedState<UserResult> {
     for (const piece of this.#table.state.pieces()) yield void (hash = crc32(piece, hash));
     this.mixIntoChecksum(hash);
     this.#table.compareAtMs = 0;
+    this.#userCodeSlot = this.#hashedSlot = this.slot;
   }
 }
 

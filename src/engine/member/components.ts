@@ -58,6 +58,7 @@ export class Components {
     this.snapshots = new MemberSnapshots(context, {
       install,
       accepts: (peer, chunk) => this.states?.accepts(peer, chunk) ?? true,
+      copying: async (slot) => this.states?.copying(slot),
       busy: () => this.admission.sizes.held > 0,
       unreadable: (error) => this.repair.found(error),
     });

@@ -364,7 +364,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   async stop(): Promise<void> {
     if (this.status.has("stopping")) return;
     this.#components.forks.report();
-    this.#components.states?.tick();
+    this.#components.states?.stop();
     this.#status.stop();
     this.#ticker.stop();
     this.#components.membership.stop();

@@ -115,6 +115,21 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.checksum;
   }
 
+  /** With `runsUserCode`: the last slot that ran the user's code or hashed its data, since the state was loaded. */
+  get userCodeSlot(): number {
+    return 0;
+  }
+
+  /** Whether `checksum` also covers the data that the state had at `slot`, and not only the results up to there. */
+  coversDataAt(_slot: number): boolean {
+    return true;
+  }
+
+  /** With `runsUserCode`: a hash of the user's data, computed in one step. */
+  hashData(): number {
+    return 0;
+  }
+
   /** The state's approximate memory use. An override must add `super.memory.heap`, which counts the sessions. */
   get memory(): StateMemory {
     return { heap: this.#sessions.bytes, buffers: 0, expendable: 0, leftOver: 0, deletions: 0 };

@@ -209,7 +209,7 @@ export class DirectoryStorage implements Storage {
     try {
       await this.#writing;
       await wal.close();
-      await this.progress.close();
+      await this.progress.close(!wal.hasFailed);
       await segments.truncate(0, 0);
       await snapshots.close();
     } finally {

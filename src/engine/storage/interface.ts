@@ -121,11 +121,23 @@ export interface Progress {
   peers: unknown;
   /** The newest state hash that a majority has confirmed, as opaque JSON. */
   confirmed?: unknown;
+  /** This member's own newest state hashes. See `ReplayCheck`. */
+  applied?: { readonly slot: number; readonly checksum: number; readonly dataHash?: number } | undefined;
+  /** The slot of a peer's snapshot that this member's state comes from, until that state is confirmed. */
+  copiedSlot?: number | undefined;
+  /** Asks the next start to keep this part of the WAL. Only closing saves it, because the WAL is durable by then. */
+  keptLog?: KeptLog | undefined;
   /**
-   * Writes the progress file if its contents have changed. Never rejects: after an error, the previous file stays.
-   * Closing the storage saves it too.
+   * Writes the progress file if its contents have changed. Never rejects: after an error, the previous file stays, and
+   * the result is false. Closing the storage saves it too.
    */
-  save(): Promise<void>;
+  save(): Promise<boolean>;
+}
+
+/** The WAL has the chosen values of the slots above `above`, although the snapshot of slot `through` covers them. */
+export interface KeptLog {
+  readonly above: Slot;
+  readonly through: Slot;
 }
 
 export interface SnapshotReader {

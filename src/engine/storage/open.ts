@@ -21,7 +21,7 @@ import {
 import { loadBootstrap } from "./directory/bootstrap-file.ts";
 import { drawMemberId, loadIdentity, requireKnownFormat } from "./directory/identity-file.ts";
 import { readProgress } from "./directory/progress-file.ts";
-import type { FileSystem, Storage, StorageListener } from "./interface.ts";
+import type { FileSystem, KeptLog, Storage, StorageListener } from "./interface.ts";
 import { WalWriter } from "./wal/wal-writer.ts";
 import { type WalEvidence, recoverWal } from "./recovery/recover-wal.ts";
 import { SegmentList } from "./wal/segment-list.ts";
@@ -129,11 +129,9 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
   const progress = saved?.id === owner.identity.id ? saved : null;
   const snapshots = await SnapshotStore.open(fileSystem, directory);
   try {
-    const { wal, state, aboveSnapshot, segments } = await openWal(open, snapshots, owner.identity.id, {
-      snapshot: snapshots.newest,
-      bootstrapped: bootstrap !== null,
-      watermark: progress?.batch ?? 0,
-    });
+    const kept = progress?.keptLog?.through === snapshots.newest?.slot ? progress?.keptLog : undefined;
+    const evidence = { snapshot: snapshots.newest, bootstrapped: bootstrap !== null, watermark: progress?.batch ?? 0 };
+    const { wal, state, aboveSnapshot, segments } = await openWal(open, snapshots, owner.identity.id, evidence, kept);
     await snapshots.removeOlder();
     if (snapshots.newest !== null) await segments.truncate(snapshots.newest.slot, wal.syncedSegment);
     return new DirectoryStorage({
@@ -155,11 +153,20 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
   }
 }
 
-async function openWal(open: OpenStorage, snapshots: SnapshotStore, memberId: MemberId, evidence: WalEvidence) {
+async function openWal(
+  open: OpenStorage,
+  snapshots: SnapshotStore,
+  memberId: MemberId,
+  evidence: WalEvidence,
+  kept?: KeptLog,
+) {
   const { fileSystem, listener } = open;
   const directory = join(open.directory, WAL_DIRECTORY);
-  const recovered = await recoverWal({ fileSystem, directory, memberId }, evidence);
+  const recover = (more = {}) => recoverWal({ fileSystem, directory, memberId }, { ...evidence, ...more });
+  // This member does not need the log that it keeps for its peers, so it starts without that part if it is damaged.
+  const recovered = await (kept ? recover({ keptAbove: kept.above }).catch(() => recover()) : recover());
   const segments = new SegmentList(fileSystem, directory, recovered.segments);
+  segments.keptAbove = kept?.above ?? Infinity;
   const { summary, synced, nextSequence, nextRecord, nextSegment, state, aboveSnapshot } = recovered;
   const wal = new WalWriter({
     ...DEFAULTS,
@@ -186,6 +193,9 @@ async function openWal(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
     await wal.close();
     throw error;
   }
+  if (kept && segments.holds(kept.above + 1, kept.through))
+    return { wal, state: { ...state, keptAbove: kept.above }, aboveSnapshot, segments };
+  segments.keptAbove = Infinity;
   return { wal, state, aboveSnapshot, segments };
 }
 

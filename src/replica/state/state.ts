@@ -1,5 +1,6 @@
 import { bound } from "../../base/codec/bound.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { crc32 } from "../../base/codec/crc32.ts";
 import { guarded } from "./built-ins.ts";
 import { draftOf } from "./draft.ts";
 import { Encoder } from "./encoding.ts";
@@ -14,6 +15,12 @@ export function* piecesOf(value: unknown, before?: ReadonlyMap<unknown, Contents
   const [encoder, writer] = [new Encoder(value, before), new ByteWriter()];
   while (!encoder.write(writer.reset(), STEP_BYTES.value)) yield writer.view();
   yield writer.view();
+}
+
+export function hashOf(pieces: Iterable<Uint8Array>): number {
+  let hash = 0;
+  for (const piece of pieces) hash = crc32(piece, hash);
+  return hash;
 }
 
 /** A state as it was at one moment, whatever changes until `release`. */

@@ -129,7 +129,7 @@ export class LoneMember {
       keepLog: () => {},
       writeSnapshot: async () => {},
       openSnapshot: async () => null,
-      progress: { peers: null, save: async () => {} },
+      progress: { peers: null, save: async () => true },
       scrub: async function* () {},
       beginRepair: async () => {},
       rewriteWal: async () => {},

@@ -48,6 +48,8 @@ const LOG_BYTES_PER_MS = 32_768;
  * same slot, same state).
  */
 export class Applier {
+  /** Asks for `ReplicatedState.hashData` at one slot. `hash` is set when that slot is applied. */
+  probe: { readonly slot: number; hash?: number } | null = null;
   readonly #clock: Pick<Timers, "nowMs">;
   #state: ReplicatedState;
   #handle: Omit<SnapshotHandle, "checksum" | "promised">;
@@ -202,6 +204,7 @@ export class Applier {
     this.#partial = null;
     this.#handle = { ...this.#handle, slot, epochs: extendEpochs(this.#handle.epochs, entry) };
     this.#positions.add(this.#state);
+    if (slot === this.probe?.slot) this.probe.hash = this.#state.hashData();
     listener.applied?.(entry, results ?? []);
     return true;
   }

@@ -19,7 +19,8 @@ const READ_BYTES = bound("replayReadBytes", 1280 * 1024);
  * depend on the length of the log. Throws `SYNOD_ERR_CORRUPT`, and `SYNOD_ERR_STOPPING` once `signal` is aborted.
  */
 export async function replay(
-  storage: Pick<Storage, "bootstrap" | "recovered" | "openSnapshot" | "readValues">,
+  storage: Pick<Storage, "bootstrap" | "recovered" | "openSnapshot" | "readValues"> &
+    Partial<Pick<Storage, "progress">>,
   machine: StateMachine<ReplicatedState>,
   clock: Pick<Timers & EventLoop, "nowMs" | "defer">,
   signal?: AbortSignal,
@@ -28,6 +29,8 @@ export async function replay(
   const { snapshot, chosenThrough } = storage.recovered;
   assert(bootstrap !== null, "only a member of a cluster replays its WAL");
   const applier = new Applier(clock, { state: await restoreState(storage, machine), snapshot, bootstrap });
+  const note = storage.progress?.applied;
+  if (note?.dataHash !== undefined) applier.probe = { slot: note.slot };
   while (applier.slot < chosenThrough) {
     if (signal?.aborted === true) throw new SynodError("SYNOD_ERR_STOPPING");
     const from = (applier.slot + 1) as Slot;

@@ -10,11 +10,10 @@ import type { MemberStatus } from "../status.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import type { Checkpoint } from "../peers/log-report.ts";
 import type { Standing, StateReport } from "../peers/state-report.ts";
+import { ReplayCheck } from "./replay-check.ts";
 
-type Needs = Pick<
-  Context,
-  "self" | "parts" | "plan" | "core" | "applier" | "peers" | "status" | "mayPropose" | "linkedLeader" | "others"
->;
+type Needs = Pick<Context, "self" | "parts" | "plan" | "clock" | "core" | "applier" | "state" | "peers" | "status"> &
+  Pick<Context, "mayPropose" | "linkedLeader" | "others">;
 
 /**
  * An unresolved hash mismatch raises the alarm after this many ticks, because the voter that could break the tie may be
@@ -26,6 +25,8 @@ const PATIENCE_TICKS = 5;
  * this many ticks to repair the state first, because the WAL may already be large at startup.
  */
 const REPAIR_TICKS = 600;
+/** The log is kept for this many ticks after all voters have applied it, because a crash can make one forget its end. */
+const AGREED_TICKS = 3;
 
 const OTHER_REPLAY =
   "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
@@ -76,6 +77,8 @@ interface Link {
   ahead: StateReport[];
   /** The last slot at which the peer and this member had the same state; -1 if none is known. */
   sameAt: number;
+  /** Like `sameAt`, but it leaves out the reports of an unconfirmed copy. */
+  vouchedAt: number;
 }
 
 /**
@@ -85,6 +88,9 @@ interface Link {
  * A member whose state has diverged still votes, because its log is correct. But it neither serves that state nor
  * writes a snapshot of it, so after a rollback of the application, a replay gives the correct state again. Once per
  * boot, the member also repairs itself by fetching a snapshot that a majority has confirmed.
+ *
+ * A state that comes from a peer's snapshot agrees with that peer, whether right or wrong. So such a copy counts toward
+ * no majority until it is confirmed: by a majority without it, or because no voter has another state.
  */
 export class StateHashCheck {
   readonly #context: Needs;
@@ -98,8 +104,13 @@ export class StateHashCheck {
   readonly #mismatchedPeers = new Set<MemberId>();
   /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
   #confirmed: Checkpoint;
+  readonly #replay: ReplayCheck;
+  /** The slot that must be confirmed for a copied state to count. Null until the checksum covers the copied data. */
+  #copyCheckedAt: number | null = null;
   /** The slot of the newest hash mismatch. This member serves again once a majority has confirmed its state there. */
   #differedAt = 0;
+  /** The slot that all voters had agreed on, at each of the last `AGREED_TICKS` ticks. */
+  #agreedSlots: readonly number[];
   #divergedTicks = 0;
   /**
    * The evidence that this member's state contradicts one that a majority confirmed: its own replay, or a peer's
@@ -115,7 +126,21 @@ export class StateHashCheck {
     this.#deps = deps;
     const { progress, recovered } = context.parts.storage;
     this.#confirmed = (progress.confirmed as Checkpoint | undefined) ?? { slot: 0 as Slot, checksum: 0 };
-    if ((recovered.snapshot?.slot ?? 0) < this.#confirmed.slot) deps.status.setHashVerdict("hashUnchecked");
+    this.#replay = new ReplayCheck(context);
+    // If the progress file is lost, the snapshot may be a copy.
+    if (progress.peers === null) progress.copiedSlot ??= recovered.snapshot?.slot;
+    if ((recovered.snapshot?.slot ?? 0) < this.#replayEnd) deps.status.setHashVerdict("hashUnchecked");
+    this.#agreedSlots = [context.core.log.deletedThrough];
+    this.#keepLog();
+  }
+
+  /** The slot at which the state can be checked against the hashes that were saved before the restart. */
+  get #replayEnd(): number {
+    return Math.max(this.#confirmed.slot, this.#replay.slot);
+  }
+
+  get #isCopy(): boolean {
+    return this.#context.parts.storage.progress.copiedSlot !== undefined;
   }
 
   /** Whether applying is paused until a peer's snapshot replaces the state. */
@@ -154,6 +179,14 @@ export class StateHashCheck {
     );
   }
 
+  /** Marks the state as a copy, durably. A peer's snapshot of `slot` may be stored only if this resolves. */
+  async copying(slot: Slot): Promise<void> {
+    const { progress } = this.#context.parts.storage;
+    progress.copiedSlot = slot;
+    this.#copyCheckedAt = null;
+    if (!(await progress.save())) throw new SynodError("SYNOD_ERR_DISK", "The progress file cannot be written.");
+  }
+
   /**
    * Proposes an entry without writes if a peer asks for a snapshot beyond the end of the log, as one with a diverged
    * state may. An idle cluster would otherwise never reach that slot.
@@ -173,22 +206,26 @@ export class StateHashCheck {
 
   received(peer: MemberId, report: StateReport): void {
     if (!this.#context.peers.has(peer)) return;
-    const { ahead = [], sameAt = -1 } = this.#links.get(peer) ?? {};
-    this.#links.set(peer, { report, ahead: [...ahead.slice(0, 1), report], sameAt });
+    const { ahead = [], sameAt = -1, vouchedAt = 0 } = this.#links.get(peer) ?? {};
+    this.#links.set(peer, { report, ahead: [...ahead.slice(0, 1), report], sameAt, vouchedAt });
     this.#compareDue();
     this.#settle();
   }
 
   /** Runs the hash comparisons that were waiting for the slot that was just applied. */
   applied(): void {
-    const { applier, peers } = this.#context;
-    const endsReplay = this.#isUnchecked && applier.slot >= this.#confirmed.slot;
+    const { applier, state, peers, parts } = this.#context;
+    const { copiedSlot = Infinity } = parts.storage.progress;
+    if (applier.slot >= copiedSlot && state.coversDataAt(copiedSlot)) this.#copyCheckedAt ??= applier.slot;
+    const contradicts = this.#isUnchecked && this.#matches(this.#confirmed) === false;
+    const endsReplay = contradicts || (this.#isUnchecked && applier.slot >= this.#replayEnd);
     if (endsReplay) {
       this.#deps.status.setHashVerdict(null);
-      if (this.#matches(this.#confirmed) === false) this.#wrongBy = "replay";
+      if (contradicts || !this.#replay.passes) this.#wrongBy = "replay";
     }
     if (this.#compareDue() || endsReplay) this.#settle();
     if (endsReplay) this.#send(peers.all(), true);
+    if (this.#standing === "sound" && !this.#isUnchecked) this.#replay.applied();
   }
 
   /** A peer's snapshot has replaced the state, so the comparisons start again. */
@@ -197,7 +234,8 @@ export class StateHashCheck {
     this.#wrongBy = null;
     this.#differedAt = 0;
     this.#mismatchedPeers.clear();
-    for (const link of this.#links.values()) link.sameAt = -1;
+    for (const link of this.#links.values()) [link.sameAt, link.vouchedAt] = [-1, 0];
+    this.#replay.forget();
     this.applied();
     this.#settle();
   }
@@ -210,10 +248,27 @@ export class StateHashCheck {
     this.#divergedTicks = this.#context.status.isDiverged ? this.#divergedTicks + 1 : 0;
     this.#settle();
     this.#repair();
+    this.#keepLog();
     // A diverged member takes no snapshots, so its WAL keeps growing. Fence it before the disk is full.
     if (this.#divergedTicks > REPAIR_TICKS && this.#deps.snapshots.taker.isOverdue)
       this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.status.isDiverged);
+  }
+
+  /**
+   * Keeps the log until all voters have applied it. A voter that replays it can break a tie between two states, which
+   * one that copies a snapshot cannot.
+   */
+  #keepLog(): void {
+    const agreed = Math.max(...this.#agreedSlots, this.#unanimousSlot);
+    this.#agreedSlots = [...this.#agreedSlots, agreed].slice(-AGREED_TICKS);
+    this.#deps.snapshots.keepLogForVoters(this.#context.others.length > 0 ? this.#agreedSlots : []);
+  }
+
+  /** Sends a last report. */
+  stop(): void {
+    this.tick();
+    this.#replay.stop();
   }
 
   #send(to: Iterable<MemberId>, asks: boolean): void {
@@ -221,7 +276,7 @@ export class StateHashCheck {
     // Report nothing until the replayed state has been checked against the last confirmed hash.
     if (this.#isUnchecked) return;
     const report = { ...this.#checkpoint(applier.slot), confirmed: this.#confirmed, standing: this.#standing };
-    for (const peer of to) peers.send(peer, { type: "state", ...report, asks });
+    for (const peer of to) peers.send(peer, { type: "state", ...report, asks, ...(this.#isCopy && { isCopy: true }) });
   }
 
   /** Compares the peers' reports whose slots this member has now applied. Returns false if there were none. */
@@ -241,6 +296,7 @@ export class StateHashCheck {
     const matches = report.standing === "wrong" ? null : this.#matches(report);
     if (matches === true) {
       link.sameAt = report.slot;
+      if (!report.isCopy) link.vouchedAt = report.slot;
       this.#mismatchedPeers.delete(peer);
     } else if (matches === false && !this.#mismatchedPeers.has(peer)) {
       this.#mismatchedPeers.add(peer);
@@ -256,26 +312,39 @@ export class StateHashCheck {
 
   #confirm(slot: number): void {
     const { parts } = this.#context;
-    if (this.#isUnchecked || this.#wrongBy !== null || slot <= this.#confirmed.slot) return;
-    parts.storage.progress.confirmed = this.#confirmed = this.#checkpoint(slot as Slot);
+    if (this.#isUnchecked || this.#wrongBy !== null) return;
+    if (slot > this.#confirmed.slot)
+      parts.storage.progress.confirmed = this.#confirmed = this.#checkpoint(slot as Slot);
+    if (this.#confirmed.slot >= (this.#copyCheckedAt ?? Infinity)) parts.storage.progress.copiedSlot = undefined;
   }
 
   /** Counts the voters that agree, and decides whether this member serves. */
   #settle(): void {
     const { core, self, applier, peers, parts } = this.#context;
-    const sameAt = (id: MemberId): number => (id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0));
-    this.#confirm(reachedByQuorum(core.configuration, sameAt));
+    const ownAt = this.#isCopy ? 0 : applier.slot;
+    const vouchedAt = (id: MemberId): number => (id === self ? ownAt : (this.#links.get(id)?.vouchedAt ?? 0));
+    this.#confirm(Math.max(reachedByQuorum(core.configuration, vouchedAt), this.#unanimousSlot));
     const [before, now] = [this.#standing, (this.#standing = this.#judge())];
     // Fence this member if its replay gave a wrong state, and no majority is left to repair the state from.
     if (this.#wrongBy === "replay" && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
       this.#deps.status.enterFence({ kind: "disk", reason: OTHER_REPLAY });
     if (now === before) return;
+    if (now !== "sound" && this.#wrongBy !== "replay") this.#replay.forget();
     this.#deps.status.setHashVerdict(VERDICTS[now]);
     this.#send(peers.all(), true);
     if (now === "sound") this.#pausesApply = false;
     const staysOut = now === "wrong" && this.#hasRepaired;
     if (this.#context.status.fence === null && (staysOut || (isOut(now) && !isOut(before))))
       parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);
+  }
+
+  /** The last slot at which all voters had this state, apart from a minority that knows its own state to be wrong. */
+  get #unanimousSlot(): number {
+    const { core, self, applier } = this.#context;
+    const counts = (id: MemberId): boolean => this.#standingOf(id) !== "wrong";
+    const sameAt = (id: MemberId): number => (id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0));
+    const slots = core.configuration.voters.filter(({ id }) => counts(id)).map(({ id }) => sameAt(id));
+    return this.#isMajority(counts) ? Math.min(...slots) : 0;
   }
 
   #judge(): Standing {

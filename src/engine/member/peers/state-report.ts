@@ -25,17 +25,22 @@ export interface StateReport extends Checkpoint {
   readonly standing: Standing;
   /** Whether the receiver should reply with its own state hash as soon as it has applied `slot`. */
   readonly asks: boolean;
+  /** Whether the sender's state comes from a peer's snapshot that is not confirmed yet. See `StateHashCheck`. */
+  readonly isCopy?: true;
 }
 
 export function writeStateReport(writer: ByteWriter, report: StateReport): ByteWriter {
   writeCheckpoint(writer, report);
   writeCheckpoint(writer, report.confirmed);
-  return writer.u8(STANDINGS.indexOf(report.standing)).u8(Number(report.asks));
+  writer.u8(STANDINGS.indexOf(report.standing)).u8(Number(report.asks));
+  // Only a copy's report has a further byte. Release 0.1.0 drops such a report, and so does not count the copy either.
+  return report.isCopy ? writer.u8(1) : writer;
 }
 
 /** Throws `DecodeError`. */
 export function readStateReport(reader: ByteReader): StateReport {
   const [applied, confirmed, standing] = [readCheckpoint(reader), readCheckpoint(reader), STANDINGS[reader.u8()]];
   if (standing === undefined) throw new DecodeError("unknown standing");
-  return { ...applied, confirmed, standing, asks: reader.boolean() };
+  const report = { ...applied, confirmed, standing, asks: reader.boolean() };
+  return reader.remaining > 0 && reader.boolean() ? { ...report, isCopy: true } : report;
 }

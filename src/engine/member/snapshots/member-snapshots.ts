@@ -32,6 +32,8 @@ export interface MemberSnapshotsDeps {
   install(handle: SnapshotHandle): Promise<void>;
   /** See `StateHashCheck.accepts`. */
   accepts(peer: MemberId, chunk: Chunk): boolean;
+  /** See `StateHashCheck.copying`. */
+  copying(slot: Slot): Promise<void>;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** A snapshot on this member's own disk could not be read. */
@@ -51,6 +53,7 @@ export class MemberSnapshots {
   readonly #everyBytes: number;
   #fetch: SnapshotFetch | null = null;
   #readers: readonly number[] = [];
+  #voters: readonly number[] = [];
   #keptAbove: Slot | null = null;
 
   constructor(context: Needs, deps: MemberSnapshotsDeps) {
@@ -97,13 +100,19 @@ export class MemberSnapshots {
         nowMs: () => this.#context.clock.nowMs(),
         send: (to, message) => this.#context.peers.send(to, message),
         needs: (slot) => this.needs(slot),
-        write: (handle, chunks) => this.#context.parts.storage.writeSnapshot(handle, chunks),
+        write: (handle, chunks) => this.#context.parts.storage.writeSnapshot(handle, this.#copy(handle, chunks)),
         install: (handle) => this.#deps.install(handle),
         failed: (error) => this.#context.parts.observer.warning("a snapshot could not be received", error),
       },
       from,
       minSlot,
     );
+  }
+
+  /** Calls `copying` after the last chunk, and so before the storage makes the snapshot its newest. */
+  async *#copy({ slot }: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* chunks;
+    await this.#deps.copying(slot);
   }
 
   /** Handles a snapshot message from a peer. */
@@ -136,6 +145,12 @@ export class MemberSnapshots {
     this.#readers = slots;
   }
 
+  /** Like `keepLogAbove`, for voters that may not have applied the later slots. It also lasts through a clean stop. */
+  keepLogForVoters(slots: readonly number[]): void {
+    this.#voters = slots;
+    this.#keepLog();
+  }
+
   #keepLog(): void {
     const above = this.#wantedAbove;
     if (above === this.#keptAbove) return;
@@ -152,11 +167,11 @@ export class MemberSnapshots {
   get #wantedAbove(): Slot | null {
     const { log, laggingThrough } = this.#context.core;
     const peers = Math.min(this.#server.lowestSlot, laggingThrough ?? Infinity);
-    if (peers === Infinity && this.#readers.length === 0) return null;
+    if (peers === Infinity && this.#readers.length + this.#voters.length === 0) return null;
     const { walBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_WALS * this.#everyBytes + SEGMENTS_BYTES.value - walBytes;
-    // Near the size limit, stop keeping old WAL for backup archivers, so that it can still be kept for lagging peers.
-    const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
+    // Near the size limit, stop keeping old WAL for archivers and absent voters, to leave room for lagging peers.
+    const readers = room >= SEGMENTS_BYTES.value / 2 ? [...this.#readers, ...this.#voters] : [];
     const above = Math.min(
       peers,
       ...readers.filter((slot) => slot >= log.truncatedThrough || log.isOnlyOnDisk((slot + 1) as Slot)),
@@ -168,6 +183,9 @@ export class MemberSnapshots {
     this.#fetch?.abandon();
     await this.#server.close();
     await this.taker.stop();
+    const { core, parts } = this.#context;
+    const [above, through] = [core.log.deletedThrough, core.status().snapshotSlot];
+    if (Math.min(...this.#voters) < through && above < through) parts.storage.progress.keptLog = { above, through };
   }
 
   needs(slot: Slot): boolean {

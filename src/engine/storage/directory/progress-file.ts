@@ -1,4 +1,4 @@
-import type { FileSystem, Identity, Progress } from "../interface.ts";
+import type { FileSystem, Identity, KeptLog, Progress } from "../interface.ts";
 import { join, PROGRESS_FILE } from "./directory-layout.ts";
 import { readChecksummed, writeChecksummed } from "./checksummed-json.ts";
 import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
@@ -14,19 +14,14 @@ export interface SyncWatermark extends Identity {
   readonly batch: number;
 }
 
-export interface SavedProgress extends SyncWatermark {
-  readonly peers: unknown;
-  readonly confirmed: unknown;
-}
+export type SavedProgress = SyncWatermark & Readonly<Omit<Progress, "save">>;
 
 const readWatermark = shape<SyncWatermark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
 
 /** Null if the file is missing, corrupt or unreadable. It holds only lower bounds, so a member can do without it. */
 export function readProgress(fileSystem: FileSystem, directory: string): Promise<SavedProgress | null> {
   return readChecksummed(fileSystem, join(directory, PROGRESS_FILE))
-    .then(
-      (saved) => saved && { ...readWatermark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] },
-    )
+    .then((saved) => saved && { peers: null, ...saved, ...readWatermark(saved, "") })
     .catch(() => null);
 }
 
@@ -34,12 +29,16 @@ export function readProgress(fileSystem: FileSystem, directory: string): Promise
 export class ProgressFile implements Progress {
   peers: unknown;
   confirmed: unknown;
+  applied: Progress["applied"];
+  copiedSlot: number | undefined;
+  keptLog: KeptLog | undefined;
+  #savedLog: KeptLog | undefined;
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   readonly #watermark: () => SyncWatermark;
   /** The document that this process last wrote, as JSON. */
   #saved: string | null = null;
-  #writing: Promise<void> = Promise.resolve();
+  #writing: Promise<boolean> = Promise.resolve(true);
   /** Whether a write of the file is queued but has not started. Further calls of `save` share that write. */
   #queued = false;
   #closed = false;
@@ -49,6 +48,9 @@ export class ProgressFile implements Progress {
     this.#path = join(directory, PROGRESS_FILE);
     this.peers = saved?.peers ?? null;
     this.confirmed = saved?.confirmed;
+    this.applied = saved?.applied;
+    this.copiedSlot = saved?.copiedSlot;
+    this.#savedLog = saved?.keptLog;
     this.#watermark = watermark;
   }
 
@@ -56,7 +58,7 @@ export class ProgressFile implements Progress {
     return this.#saved !== null;
   }
 
-  save(): Promise<void> {
+  save(): Promise<boolean> {
     if (this.#queued || this.#closed) return this.#writing;
     this.#queued = true;
     this.#writing = this.#writing.then(() => this.#write());
@@ -64,22 +66,24 @@ export class ProgressFile implements Progress {
   }
 
   /** Saves even if nothing has changed. */
-  rewrite(): Promise<void> {
+  rewrite(): Promise<boolean> {
     this.#saved = null;
     return this.save();
   }
 
-  close(): Promise<void> {
+  close(isWalDurable: boolean): Promise<boolean> {
+    if (isWalDurable) this.#savedLog = this.keptLog;
     const saved = this.rewrite();
     this.#closed = true;
     return saved;
   }
 
-  async #write(): Promise<void> {
+  async #write(): Promise<boolean> {
     this.#queued = false;
-    const document = { ...this.#watermark(), peers: this.peers, confirmed: this.confirmed };
+    const { peers, confirmed, applied, copiedSlot } = this;
+    const document = { ...this.#watermark(), peers, confirmed, applied, copiedSlot, keptLog: this.#savedLog };
     const json = JSON.stringify(document);
-    if (json === this.#saved) return;
+    if (json === this.#saved) return true;
     try {
       await writeChecksummed(this.#fileSystem, this.#path, document);
       this.#saved = json;
@@ -87,5 +91,6 @@ export class ProgressFile implements Progress {
       // Ignore a failed save. The WAL reports a full or failing disk, and the previous file stays valid, because it
       // holds only lower bounds.
     }
+    return json === this.#saved;
   }
 }

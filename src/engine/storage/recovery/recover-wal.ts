@@ -51,6 +51,8 @@ export interface WalEvidence {
    * The number of the last WAL batch that the progress file records as synced; 0 if that file is missing or unreadable.
    */
   readonly watermark: number;
+  /** Also read the segments with entries above this slot, although the snapshot covers them. */
+  readonly keptAbove?: number;
 }
 
 interface OpenedSegment {
@@ -104,7 +106,7 @@ export async function readWal(
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
   const builder = new RecoveredStateBuilder(snapshot);
   const { summary, aboveSnapshot } = builder;
-  const { chain, unopened } = await readChain(scan, numbers, snapshot?.slot ?? 0);
+  const { chain, unopened } = await readChain(scan, numbers, evidence.keptAbove ?? snapshot?.slot ?? 0);
   const last = chain.at(-1);
   if (last === undefined) {
     if (snapshot !== null || bootstrapped || watermark > 1)

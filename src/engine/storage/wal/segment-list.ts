@@ -108,6 +108,13 @@ export class SegmentList {
     return null;
   }
 
+  /** Whether there is a record for each slot from `fromSlot` to `throughSlot`. */
+  holds(fromSlot: number, throughSlot: number): boolean {
+    let next = fromSlot;
+    while (next <= throughSlot) next = (this.find(next, throughSlot)?.lastSlot ?? Infinity) + 1;
+    return next !== Infinity;
+  }
+
   /** Like `find`, but adds the runs that follow in the same file, as long as all of it fits in `maxBytes`. */
   findMany(fromSlot: number, throughSlot: number, maxBytes: number): SlotRun | null {
     let run = this.find(fromSlot, throughSlot);

@@ -195,6 +195,10 @@ export class WalWriter {
     this.#current = null;
   }
 
+  get hasFailed(): boolean {
+    return this.#failed;
+  }
+
   #wake(): void {
     if (this.#busy || this.#failed) return;
     this.#busy = true;

@@ -185,15 +185,15 @@ export class ForkCluster {
     await this.passes(2_000);
   }
 
-  /** Starts a host that is not an initial member, and makes it a voter. */
-  async add({ member }: Host, host: Host): Promise<void> {
+  /** Starts a host that is not an initial member, and makes it a voter, perhaps in place of another. */
+  async add({ member }: Host, host: Host, replaced?: Host): Promise<void> {
     const ask = (change: ConfigurationChange) =>
       this.answer((done) => member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done));
     await ask({ type: "addLearner", member: memberInfo(host.number) });
     const { configuration, configurationSlot } = member.core.status();
     await host.start({ configuration, configurationSlot });
     await this.passes(2_000);
-    await ask({ type: "promote", memberId: host.member.self, replaces: null });
+    await ask({ type: "promote", memberId: host.member.self, replaces: replaced ? memberIdOf(replaced.number) : null });
     await this.passes(600);
     expect(host.member.core.status().role).toBe("follower");
   }

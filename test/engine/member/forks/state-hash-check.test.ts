@@ -1,66 +1,10 @@
 import { describe, expect, it, vi } from "vitest";
 import { SnapshotTaker } from "../../../../src/engine/member/snapshots/snapshot-taker.ts";
-import { writeSessionToken } from "../../../../src/engine/state/commands.ts";
-import { adapt, COMMAND, type UserState } from "../../../../src/replica/adapter.ts";
 import { resultOf } from "../../../../src/replica/apply.ts";
-import type { ApplyContext } from "../../../../src/replica/machine.ts";
 import { encode } from "../../../../src/replica/state/encoding.ts";
-import { SeededRandom } from "../../../../src/simulation/scenario/seeded-random.ts";
-import { ForkCluster, type Host } from "./cluster.ts";
-
-type Sum = { total: number };
-type Code = Host["machine"];
-
-const code = (apply: (state: Sum, by: number, context: ApplyContext) => unknown, version = 1): Code =>
-  adapt({ initial: { total: 0 }, version, apply });
-const RIGHT = code((state, by) => ((state.total += by), by));
-const NEXT = code((state, by, { version }) => ((state.total += by * version), by), 2);
-const WRONG = {
-  result: code((state, by) => ((state.total += 2 * by), 2 * by), 2),
-  state: code((state, by) => ((state.total += 2 * by), by), 2),
-  rejection: code(() => JSON.parse(""), 2),
-};
-const ENDS = ["stop", "kill"] as const;
-const ALL_READY = ["ready", "ready", "ready"];
-
-const totalOf = ({ member }: Host): number => (member.state as UserState).read((state) => (state as Sum).total);
-const snapshotsOf = ({ disk }: Host): string[] => disk.paths().filter((path) => path.endsWith(".snap"));
-
-/** A cluster with the right code, and a total of 100 that every disk knows to be confirmed. */
-async function running(size = 3) {
-  const cluster = new ForkCluster(size);
-  const [a, b, c] = cluster.hosts as [Host, Host, Host];
-  for (const host of cluster.hosts) host.machine = RIGHT;
-  await cluster.start(...cluster.hosts);
-  await cluster.elect(a);
-  const write = ({ member }: Host, command: Uint8Array) =>
-    cluster.answer((done) => member.writes.submit(command, done));
-  await write(
-    a,
-    encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)),
-  );
-  const { session } = (await write(a, Uint8Array.of(COMMAND.openSession))) as { session: number };
-  let sequence = 0;
-  /** Returns the outcome, or the code of an error. */
-  function add(host: Host, by: number, { again = false } = {}) {
-    const token = { session, sequence: again ? sequence : ++sequence, acknowledged: sequence - 1 };
-    const command = encode(by, "command", (head) => writeSessionToken(head.u8(COMMAND.execute), token).u53(0).u53(0));
-    return write(host, command) as Promise<string | { outcome: Uint8Array }>;
-  }
-  async function deploy(host: Host, machine: Code, end: (typeof ENDS)[number] = "stop") {
-    await host[end]();
-    host.machine = machine;
-    await cluster.start(host);
-  }
-  /** Makes `host` differ twice, so that it has used its one repair. Adds 2. */
-  async function outvote(host: Host, machine = WRONG.result) {
-    await deploy(host, machine);
-    for (let round = 0; round < 2; round++) await add(a, 1).then(() => cluster.passes(8_000));
-  }
-  await add(a, 100);
-  await cluster.passes(35_000);
-  return { cluster, a, b, c, add, deploy, outvote, totals: () => cluster.hosts.map(totalOf) };
-}
+import { SEED } from "../../../harness/seed.ts";
+import { randomRestarts } from "./random-restarts.ts";
+import { ALL_READY, code, ENDS, NEXT, RIGHT, running, snapshotsOf, totalOf, WRONG } from "./sums.ts";
 
 describe("one member", () => {
   it.for(Object.entries(WRONG))(
@@ -279,31 +223,7 @@ it("a member whose log differs is a fork, although the ballots agree", async () 
   expect([c.member.status.fence?.kind, totalOf(c)]).toEqual(["forked", 106.123]);
 });
 
-const SEEDS = Array.from({ length: Number(process.env["SYNOD_RANDOM_RUNS"] ?? 6) }, (_, seed) => seed);
-
-it.for(SEEDS)("wrong code on a minority loses nothing through random restarts (seed %i)", async (seed) => {
-  const random = new SeededRandom(seed);
-  const any = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
-  const { cluster, add, deploy, totals } = await running(any([3, 5]));
-  const suspects = cluster.hosts.slice(0, cluster.hosts.length >> 1);
-  let total = 100;
-  for (let step = 0; step < 25; step++) {
-    const host = any(cluster.hosts);
-    if (random.below(2) === 0) {
-      await host[any(ENDS)]();
-      if (suspects.includes(host)) host.machine = any([RIGHT, ...Object.values(WRONG)]);
-      await cluster.passes(random.below(2_000));
-      await host.start();
-    } else {
-      total += 1;
-      for (let tries = 0; typeof (await add(any(cluster.hosts), 1, { again: tries > 0 })) === "string"; tries++) {
-        expect(tries, cluster.verdicts.join()).toBeLessThan(100);
-        await cluster.passes(300);
-      }
-    }
-    await cluster.passes(any([1, 100, 3_000]));
-  }
-  for (const host of suspects) await deploy(host, RIGHT, any(ENDS));
-  await cluster.passes(10_000);
-  expect([new Set(cluster.verdicts), new Set(totals())]).toEqual([new Set(["ready"]), new Set([total])]);
-});
+it.for([42, SEED, SEED + 1, SEED + 2])(
+  "wrong code on a minority loses nothing through random restarts, SYNOD_SEED=%i",
+  (seed) => randomRestarts(seed),
+);

@@ -24,7 +24,7 @@ it.each([
 });
 
 it("the first report on a link has the member's votes, and the boots that it has heard of and keeps", async () => {
-  const progress = { peers: null, save: async () => {} };
+  const progress = { peers: null, save: async () => true };
   const lone = new LoneMember({ progress });
   const boots = [1, 2].map((nonce) => ({ member: THIRD, nonce, from: 10 * nonce, through: 10 * nonce + 5 }));
   await lone.receive({ ...EMPTY_LOG_REPORT, boots });
