@@ -46,10 +46,10 @@ it("is not trusted below a newer snapshot, which may be a peer's", async () => {
   expect(await keptAfterStart(disk)).toBeNull();
 });
 
-it.for(["corrupt", "missing"])("fences nobody when it is %s, and is deleted", async (damage) => {
+it.for(["corrupt", "missing"])("fences nobody when it is %s, and is deleted", async (kind) => {
   const { disk, storage, oldest } = await keeping();
   await storage.close();
-  if (damage === "corrupt") disk.corrupt(oldest, new Uint8Array(512).fill(0xa5), 512);
+  if (kind === "corrupt") disk.corrupt(oldest, new Uint8Array(512).fill(0xa5), 512);
   else await disk.fileSystem().remove(oldest);
   disk.kill();
   const { recovered } = (await Boot.start(disk)).storage;
