@@ -119,6 +119,7 @@ export class StateHashCheck {
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
   #hasRepaired = false;
+  #hasRetried = false;
   #pausesApply = false;
 
   constructor(context: Needs, deps: StateHashCheckDeps) {
@@ -333,6 +334,9 @@ export class StateHashCheck {
     this.#deps.status.setHashVerdict(VERDICTS[now]);
     this.#send(peers.all(), true);
     if (now === "sound") this.#pausesApply = false;
+    // Allow one more repair if the first copied data that no comparison had covered, because that may be at fault.
+    const suspectsCopy = now === "wrong" && this.#isCopy && this.#copyCheckedAt !== applier.positions.loadedSlot;
+    if (suspectsCopy && this.#hasRepaired && !this.#hasRetried) [this.#hasRepaired, this.#hasRetried] = [false, true];
     const staysOut = now === "wrong" && this.#hasRepaired;
     if (this.#context.status.fence === null && (staysOut || (isOut(now) && !isOut(before))))
       parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);

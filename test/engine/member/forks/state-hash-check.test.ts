@@ -223,7 +223,7 @@ it("a member whose log differs is a fork, although the ballots agree", async () 
   expect([c.member.status.fence?.kind, totalOf(c)]).toEqual(["forked", 106.123]);
 });
 
-it.for([42, SEED, SEED + 1, SEED + 2])(
+it.for([42, 1_444, SEED, SEED + 1, SEED + 2])(
   "wrong code on a minority loses nothing through random restarts, SYNOD_SEED=%i",
   (seed) => randomRestarts(seed),
 );
