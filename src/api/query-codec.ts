@@ -15,7 +15,7 @@ import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } fr
  *       range    as src/store/record-codec.ts encodes it
  *       lease    revision u53, found u8, status if found, more u8, keys u32, key bytes each
  *       leases   revision u53, more u8, count u32, status each
- *       ttls     revision u53, count u32, then for each: found u8, remaining u53 if found; 2^53 - 1 means for ever
+ *       ttls     revision u53, count u32, then for each: found u8, remaining u53 if found
  *     status   id i64, ttl u53, remaining u53, both in milliseconds
  */
 
@@ -24,7 +24,6 @@ const LEASE = 2;
 const LEASES = 3;
 const LATER_LEASES = 4;
 const TTLS = 5;
-const FOR_EVER = Number.MAX_SAFE_INTEGER;
 const STATUS_BYTES = 24;
 
 export function writeQuery(writer: ByteWriter, query: Query): void {
@@ -86,7 +85,7 @@ export function writeQueryResult(writer: ByteWriter, result: QueryResult): void 
       return;
     case "ttls":
       writer.u8(TTLS).u53(result.revision).u32(result.remainingMs.length);
-      for (const ms of result.remainingMs) void (ms === null ? writer.u8(0) : writer.u8(1).u53(Math.min(ms, FOR_EVER)));
+      for (const ms of result.remainingMs) void (ms === null ? writer.u8(0) : writer.u8(1).u53(ms));
   }
 }
 
@@ -109,13 +108,7 @@ export function readQueryResult(reader: ByteReader): QueryResult {
     }
     case TTLS: {
       const revision = reader.u53();
-      return {
-        type: "ttls",
-        revision,
-        remainingMs: reader
-          .list(1, () => (reader.boolean() ? reader.u53() : null))
-          .map((ms) => (ms === FOR_EVER ? Infinity : ms)),
-      };
+      return { type: "ttls", revision, remainingMs: reader.list(1, () => (reader.boolean() ? reader.u53() : null)) };
     }
     default:
       throw new DecodeError(`unknown result of a query: ${kind}`);

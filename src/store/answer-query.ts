@@ -36,9 +36,7 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
     }
     case "ttls": {
       const remainingMs = query.keys.map((key) => {
-        const id = keys.store.get(key)?.lease;
-        if (id === NO_LEASE) return Infinity;
-        const lease = id === undefined ? undefined : keys.leases.get(id);
+        const lease = keys.leases.get(keys.store.get(key)?.lease ?? NO_LEASE);
         return lease?.implicit === true ? leaseStatus(lease, logTimeMs).remainingMs : null;
       });
       return { type: "ttls", revision, remainingMs };

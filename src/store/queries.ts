@@ -40,7 +40,7 @@ export type QueryResult =
       readonly leases: readonly LeaseStatus[];
       readonly more: boolean;
     }
-  /** For each key, in milliseconds. Infinity without a lease. Null if the key is missing, or on a granted lease. */
+  /** For each key, in milliseconds. Null if the key is missing, has no lease, or is on a granted one. */
   | { readonly type: "ttls"; readonly revision: number; readonly remainingMs: readonly (number | null)[] };
 
 /** The query for one key. Its result has one item, or none if there is no such key. */

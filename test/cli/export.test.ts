@@ -36,20 +36,17 @@ it.for(GRANTED)("an export brings back a key with a TTL, and only marks one on t
   expect(await client.lease(trial?.lease ?? "")).toMatchObject({ lease: { ttlMs: 30 * DAY_MS } });
 });
 
-it("an export keeps a key whose TTL was set again after its revision", async () => {
+it.for([
+  ["got another TTL", "old", { ttlMs: 2 * DAY_MS }, { ttlMs: 2 * DAY_MS }],
+  ["became permanent", "old", {}, {}],
+  ["got another value and TTL", "new", { ttlMs: 2 * DAY_MS }, { leased: true }],
+  ["got a permanent value", "new", {}, { leased: true }],
+] as const)("an export has a key that %s after its revision", async ([, value, options, fields]) => {
   const { client, url } = await start();
   const { revision } = await client.put("session", "old", { ttlMs: DAY_MS });
-  await client.put("session", "new", { ttlMs: 2 * DAY_MS });
+  await client.put("session", value, options);
   const { output } = await kv(url, ["export", "--revision", String(revision)]);
-  expect(linesOf(output)[0]).toEqual({ key: "session", value: "old", ttlMs: 2 * DAY_MS });
-});
-
-it("an export keeps a key that has become permanent after its revision", async () => {
-  const { client, url } = await start();
-  const { revision } = await client.put("plan", "trial", { ttlMs: DAY_MS });
-  await client.put("plan", "paid");
-  const { output } = await kv(url, ["export", "--revision", String(revision)]);
-  expect(linesOf(output)[0]).toEqual({ key: "plan", value: "trial" });
+  expect(linesOf(output)[0]).toEqual({ key: "session", value: "old", ...fields });
 });
 
 it("an import overwrites a key that gets a new TTL before each of its writes", async () => {
@@ -87,14 +84,15 @@ it("an import leaves a key on a granted lease alone, even if it appears after th
   ]);
 });
 
-it("an import asks before a key gains or loses a TTL, but not when it is repeated", async () => {
+it("an import asks before a key gains, loses or shortens its TTL, but not when it is repeated", async () => {
   const { client, url } = await start();
   const [lasting, expiring] = [fileOf({ key: "a", value: "1" }), fileOf({ key: "a", value: "1", ttlMs: DAY_MS })];
   const codes = [];
-  for (const file of [expiring, expiring, lasting]) codes.push((await kv(url, ["import"], file)).code);
+  for (const file of [expiring, expiring, fileOf({ key: "a", value: "1", ttlMs: 2_000 }), lasting])
+    codes.push((await kv(url, ["import"], file)).code);
   await client.put("a", "1");
   codes.push((await kv(url, ["import"], expiring)).code);
-  expect(codes).toEqual([0, 0, 1, 1]);
+  expect(codes).toEqual([0, 0, 1, 1, 1]);
 });
 
 it.for([{ ttlMs: 0 }, { ttlMs: 31 * DAY_MS }, { ttlMs: "5000" }, { leased: "yes" }, { ttlMs: DAY_MS, leased: true }])(

@@ -167,6 +167,9 @@ describe("an update of JSON", () => {
   it.for([
     ["turns seconds into milliseconds", z.number().transform((seconds) => seconds * 1_000), 5_000],
     ["turns milliseconds into seconds", z.number().transform((ms) => Math.round(ms / 1_000)), 5_000],
+    ["replaces an invalid list", z.array(z.number()).catch([]), [1, 2, "3"]],
+    ["rounds a number", z.number().transform((ms) => Math.floor(ms / 1_000)), 5],
+    ["shortens a list", z.array(z.number()).transform((all) => all.slice(-1)), [1, 2]],
     ["drops a field of the result", z.object({ n: z.number() }), { n: 1, extra: 2 }],
   ] as const)("is refused if the schema %s", async ([, schema, result]) => {
     const { client } = await start();
@@ -175,18 +178,10 @@ describe("an update of JSON", () => {
   });
 
   const retry = z.object({ max: z.number().default(3), delayMs: z.number().optional() });
-  const optional = z
-    .string()
-    .nullable()
-    .transform((note) => note || undefined)
-    .optional();
 
   it.for([
     ["has a default in another order", retry.default({ delayMs: 9, max: 1 }), undefined, { max: 1, delayMs: 9 }],
     ["has defaults within a default", retry.default({} as never), undefined, { max: 3 }],
-    ["leaves out a null", optional, null, undefined],
-    ["leaves out an empty string", optional, "", undefined],
-    ["removes duplicates", z.array(z.number()).transform((all) => [...new Set(all)]), [1, 1, 2], [1, 2]],
   ] as const)("works, twice, if the schema %s", async ([, field, given, stored]) => {
     const json = (await start()).client.json<object>(z.object({ field }));
     await json.update("a", () => ({ field: given }));

@@ -213,7 +213,7 @@ it("after an outage, a client does not move because another cluster answers firs
 
 it.each<[string, (cluster: string) => [string, Record<string, string>]]>([
   ["a header", (cluster) => ["kv", { "synod-cluster": cluster }]],
-  ["a cursor", (cluster) => [`kv?cursor=YQ.${cluster}`, {}]],
+  ["a cursor", (cluster) => [`kv?cursor=1~YQ~Yg~.${cluster}`, {}]],
   ["an event id", (cluster) => ["watch", { "last-event-id": `1.${cluster}` }]],
 ])("a member checks the cluster in %s", async (_, request) => {
   const { url } = await member(NEW);

@@ -115,7 +115,7 @@ it.for(["--json", "--values", "--local"])("synod kv list %s prints every key", a
   expect(String(output).match(/tiny\/\d+|KEY/g)).toEqual(flag === "--local" ? ["KEY", ...TINY] : TINY);
 });
 
-it.for(["", "&prefix=q/"])(
+it.for(["", "&prefix=q/", "&revision=0"])(
   "a list over HTTP goes on at its moment, and to its end, with a cursor%s",
   async (prefix) => {
     const { url, service } = await start();
@@ -140,6 +140,15 @@ it("a sorted or filtered range has no cursor, because the list would go on with 
     [true, false],
     [true, false],
   ]);
+});
+
+it("a range between two writes has no cursor, because no revision shows what it saw", async () => {
+  const { url, service } = await start();
+  service.change(["r/1", "r/2"]);
+  const range = { range: { prefix: "r/" }, limit: 1 };
+  const steps = [range, { put: "log", value: "" }, { transaction: { then: [range] } }, { delete: "r/2" }];
+  const { results } = await (await post(url, { then: steps })).json();
+  expect([results[0].cursor, results[2].results[0].cursor]).toEqual([expect.any(String), undefined]);
 });
 
 const CLEAR = { then: [{ delete: { prefix: "jobs" } }] };

@@ -299,7 +299,7 @@ export class Archiver {
     await relisting(inspection.catalog, async (catalog) => {
       const own = timelineOf(catalog, writer);
       if (own === undefined) return;
-      const retentionMs = Math.max(this.#options.retentionMs, hasDefaultRetention ? recordedRetention(catalog) : 0);
+      const retentionMs = retentionIn(catalog, this.#options);
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
       if (deleted > 0) say(`Deleted ${count(deleted, "expired file")}.`);
       if (!hasDefaultRetention) await recordRetention(catalog, retentionMs);
@@ -327,8 +327,13 @@ export class Archiver {
   }
 }
 
+function retentionIn(catalog: Catalog, { retentionMs, hasDefaultRetention }: ArchiveOptions): number {
+  return Math.max(retentionMs, hasDefaultRetention ? recordedRetention(catalog) : 0);
+}
+
 function judge(catalog: Catalog, own: Timeline | undefined, scrubbed: string[], options: ArchiveOptions): Verdict {
-  const { archive, retentionMs, clock } = options;
+  const { archive, clock } = options;
+  const retentionMs = retentionIn(catalog, options);
   if (own === undefined) return { choose: "", warning: "" };
   const choose = `synod backup choose ${shellWord(archive)} --cluster ${own.id}`;
   const { isChosen, pruned } = standingOf(catalog, own);

@@ -30,7 +30,15 @@ export function startCommand(request: CommandRequest): Started {
 export class CommandThread {
   readonly #memory: CommandMemory = { pid: sharedNumber(), sigchldCount: sharedNumber() };
   // Without `stdout` and `stderr`, Node.js would open those of the process, and so make the job's pipes non-blocking.
-  readonly #worker = new Worker(MAIN, { workerData: this.#memory, execArgv: [], env: {}, stdout: true, stderr: true });
+  readonly #worker = new Worker(MAIN, {
+    workerData: this.#memory,
+    execArgv: [],
+    env: {},
+    stdout: true,
+    stderr: true,
+    // By default, V8 reserves so much address space for code that the process dies under `ulimit -v`.
+    resourceLimits: { codeRangeSizeMb: 16 },
+  });
   #hasFailed = false;
   /** Resolves also if the thread cannot start, as in a deleted working directory. The main thread then stands in. */
   readonly ready: Promise<unknown> = once(this.#worker, "message").catch(() => (this.#hasFailed = true));

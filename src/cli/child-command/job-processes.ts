@@ -20,8 +20,6 @@ export interface JobProcesses {
   readonly all: readonly Pick<ProcessStat, "pid" | "name">[];
   /** The sessions of the job's processes, except synod's. */
   readonly sessions: readonly number[];
-  /** Those of `sessions` in which the command itself has a child. */
-  readonly childSessions: readonly number[];
   /** All processes of the machine. */
   readonly table: readonly ProcessStat[];
 }
@@ -32,7 +30,7 @@ export function findProcesses(roots: JobRoots, runId: string | null): JobProcess
   const own = ownStat();
   if (own === null && runId !== null) {
     const pids = findWithShell(roots, runId) ?? (command === null ? [] : [command]);
-    return { pids, all: pids.map((pid) => ({ pid, name: "process" })), sessions: [], childSessions: [], table: [] };
+    return { pids, all: pids.map((pid) => ({ pid, name: "process" })), sessions: [], table: [] };
   }
   const table = own === null ? [] : listProcesses();
   const children = Map.groupBy(table, ({ parent }) => parent);
@@ -56,8 +54,7 @@ export function findProcesses(roots: JobRoots, runId: string | null): JobProcess
   const isInGroup = ({ group }: ProcessStat): boolean => group === (runId === null ? command : own?.group);
   const pids = [...first].filter((each) => runId !== null || !isInGroup(each)).map(({ pid }) => pid);
   const all = [...job].filter((each) => each.isRunning && (isInGroup(each) || signalProcess(each.pid, 0) === "sent"));
-  const childSessions = sessions.filter((id) => bySession.get(id)?.some(({ parent }) => parent === command));
-  const found = { pids, all, sessions, childSessions, table };
+  const found = { pids, all, sessions, table };
   // Signal 0 finds the command's group even if /proc is missing, or hides its processes, as `hidepid` can.
   if (runId !== null || command === null || table.some(isInGroup) || signalProcess(-command, 0) === "gone")
     return found;

@@ -18,12 +18,14 @@ export function snapshotPauseMs(): number {
 }
 
 /** The result of a periodic search. It still shows which sessions were the job's after their parents have died. */
-type Snapshot = Pick<JobProcesses, "sessions" | "childSessions" | "table">;
+type Snapshot = Pick<JobProcesses, "sessions" | "table">;
 
 /** Exit codes of a command that could not be started, as in shells, `env` and `timeout`. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 const MAX_SIGNAL = 64;
+/** The exit code after SIGPIPE, which is an ordinary end of a script with `pipefail`. */
+const BROKEN_PIPE = 141;
 
 /** A command and the processes that it starts. `job-processes.ts` says which those are. */
 export class Job {
@@ -31,7 +33,7 @@ export class Job {
   #hasExited = false;
   /** Whether the command was still running when a stop signal came. */
   #wasStopped = false;
-  #snapshot: Snapshot = { sessions: [], childSessions: [], table: [] };
+  #snapshot: Snapshot = { sessions: [], table: [] };
   readonly #runId: string | null;
   readonly #onRoots: ((roots: JobRoots) => void) | undefined;
   #pids: readonly number[] = [];
@@ -76,12 +78,11 @@ export class Job {
     return this.#pid === undefined || this.#hasExited;
   }
 
-  /** Keeps the workers of a command that has crashed in the job. They did not lose their parent on purpose. */
+  /** Keeps the workers of a command that was killed in the job. They did not lose their parent on purpose. */
   #onExit(code: number): number {
     this.#hasExited = true;
-    const wasKilled = code > 128 && code <= 128 + MAX_SIGNAL && !this.#wasStopped;
+    const wasKilled = code > 128 && code <= 128 + MAX_SIGNAL && code !== BROKEN_PIPE && !this.#wasStopped;
     if (wasKilled) this.#remember([...this.#snapshot.sessions, ...this.#newOrphans()]);
-    else if (code !== 0) this.#remember(this.#snapshot.childSessions);
     return code;
   }
 

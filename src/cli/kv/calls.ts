@@ -6,6 +6,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
 import type { RawClient } from "../../client/raw-client.ts";
+import { NO_LEASE } from "../../store/records.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 
 export interface GuardFlags extends EndpointFlags {
@@ -49,8 +50,17 @@ export async function readNewQuery<T extends Query["type"]>(
   return await client.read<T>(query, {});
 }
 
+/** The history has no leases. So a record that was replaced gets the key's present TTL, if the value is the same. */
 export function ttlsIn(client: RawClient): ReadTtls {
-  return async (keys) => (await readNewQuery(client, { type: "ttls", keys })).remainingMs;
+  return async (items) => {
+    const { remainingMs } = await readNewQuery(client, { type: "ttls", keys: items.map(({ key }) => key) });
+    const records = await Promise.all(items.map(({ key }) => client.get(key)));
+    return items.map(({ lease, value }, index) => {
+      const now = records[index];
+      if (!now || (now.lease !== lease && Buffer.compare(now.value, value) !== 0)) return null;
+      return now.lease === NO_LEASE ? Infinity : (remainingMs[index] ?? null);
+    });
+  };
 }
 
 export const OUTSIDE_THE_POD = "If this is a pod, run the command on your own machine instead, with --kubernetes NAME.";

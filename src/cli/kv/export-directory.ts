@@ -37,6 +37,7 @@ function exportKeys(state: StoreState): Promise<number> {
   const pages = pagesOf(neverLeft, { ...ALL_KEYS, revision: 0 }, async (query) => state.answer(query) as RangeResult);
   return printExport(
     pages,
-    async (keys) => (state.answer({ type: "ttls", keys }) as QueryResult & { type: "ttls" }).remainingMs,
+    async (items) =>
+      (state.answer({ type: "ttls", keys: items.map(({ key }) => key) }) as QueryResult & { type: "ttls" }).remainingMs,
   );
 }

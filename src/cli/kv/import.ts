@@ -9,7 +9,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { IMPLICIT_IDS } from "../../store/leases/lease-table.ts";
-import { type KeyRecord, NO_LEASE } from "../../store/records.ts";
+import { NO_LEASE } from "../../store/records.ts";
 import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import { connectRaw } from "../connect.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
@@ -60,15 +60,15 @@ export async function importKeys(path: string, flags: ImportFlags): Promise<void
   }
 }
 
-/** Finds the keys that would lose their value, or gain or lose a TTL. */
+/** Finds the keys that would lose their value, or gain, lose or shorten a TTL. */
 function findOverwrites(client: RawClient, file: FileHandle, limit: number): Promise<Preview> {
   return withProgress("comparing", async (report) => {
     const preview = new Preview(limit);
     for await (const batch of inBatches(pairsIn(file))) {
-      for (const { key, value, ttlMs, now } of await writableIn(client, batch)) {
-        const differs =
-          now && ((now.lease === NO_LEASE) !== (ttlMs === undefined) || Buffer.compare(now.value, value) !== 0);
-        if (differs) preview.add("change", key, now.value, value);
+      for (const { key, value, ttlMs = Infinity, now } of await writableIn(client, batch)) {
+        const leftMs = now?.ttlMs ?? Infinity;
+        const changesTtl = ttlMs < leftMs || (ttlMs === Infinity && leftMs < Infinity);
+        if (now && (changesTtl || Buffer.compare(now.value, value) !== 0)) preview.add("change", key, now.value, value);
       }
       report(`${(preview.compared += batch.length)} keys`);
     }
@@ -76,17 +76,16 @@ function findOverwrites(client: RawClient, file: FileHandle, limit: number): Pro
   });
 }
 
-/** A line of the export, with the record that its key had when it was last read. */
-type Compared = Pair & { readonly now?: KeyRecord | null | undefined };
+/** A line of the export, with the line that its key would have had when it was last read. */
+type Compared = Pair & { readonly now?: Pair | undefined };
 
 /** Reads the keys, and leaves out those of running processes, in the file or in the cluster. */
 async function writableIn(client: RawClient, batch: readonly Pair[]): Promise<Compared[]> {
-  const pairs = await Promise.all(
-    batch.filter(({ leased }) => !leased).map(async (pair) => ({ ...pair, now: await client.get(pair.key) })),
-  );
-  const existing = pairs.flatMap(({ key, now }) => (now === null ? [] : { ...now, key }));
-  const held = new Set((await pairsOf(existing, ttlsIn(client))).flatMap(({ key, leased }) => (leased ? [key] : [])));
-  return pairs.filter(({ key }) => !held.has(key));
+  const pairs = batch.filter(({ leased }) => !leased);
+  const records = await Promise.all(pairs.map(async ({ key }) => ({ key, record: await client.get(key) })));
+  const existing = records.flatMap(({ key, record }) => (record === null ? [] : { ...record, key }));
+  const present = new Map((await pairsOf(existing, ttlsIn(client))).map((pair) => [pair.key, pair]));
+  return pairs.map((pair) => ({ ...pair, now: present.get(pair.key) })).filter(({ now }) => !now?.leased);
 }
 
 /** Writes each key only while it has no lease, or else the TTL that was read. Resolves with the number of writes. */
@@ -96,7 +95,7 @@ async function writeBatch(client: RawClient, batch: readonly Pair[], guards: rea
   for (let pairs: readonly Compared[] = batch.filter(({ leased }) => !leased); pairs.length > 0;) {
     const then = pairs.map(({ key, value, ttlMs, now }) => {
       // Accept any implicit lease, because each put with a TTL makes a new one.
-      const leases = now?.lease ? [{ greater }, { less }] : [NO_LEASE];
+      const leases = now?.ttlMs ? [{ greater }, { less }] : [NO_LEASE];
       const put = { put: key, value, ...(ttlMs && { ttlMs }) };
       return { transaction: { if: leases.map((lease) => ({ key, lease })), then: [put] } };
     });

@@ -8,14 +8,14 @@ import { transactionCheck } from "../../api/transaction-request.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { executeWhole } from "../../client/values/transaction.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
-import { transactionDocument } from "../../server/http/record-documents.ts";
+import { cursorsIn, transactionDocument } from "../../server/http/record-documents.ts";
 import { connectRaw } from "../connect.ts";
 import { CONDITION_FAILED } from "../exit-codes.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import { type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { lineOf, shownValue } from "./read.ts";
-import type { Outcome } from "../../store/transactions/missing-records.ts";
+import { type Outcome, readsBetweenWrites } from "../../store/transactions/missing-records.ts";
 import type { OperationResult, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 
 const MAX_BYTES = LIMITS.transactionBodyBytes.value;
@@ -31,7 +31,8 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   await using raw = connectRaw(flags.endpoint);
   const outcome = await sendTransaction(raw, request, flags);
   const { transaction, repeated } = outcome;
-  const json = (): string => `${printableJson({ ...transactionDocument(transaction, outcome, null), repeated })}\n`;
+  const cursors = cursorsIn(null, readsBetweenWrites(transaction, outcome));
+  const json = (): string => `${printableJson({ ...transactionDocument(transaction, outcome, cursors), repeated })}\n`;
   process.stdout.write(flags.json === true ? json() : describe(outcome));
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }

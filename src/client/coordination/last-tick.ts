@@ -57,6 +57,13 @@ export function isLater(at: number, other: number, periodMs: number): boolean {
   return at - other >= periodMs / 2;
 }
 
+/** How far a call must be from a tick of the period `recordedMs` to be another tick. */
+function toleranceMs(recordedMs: number, ownMs: number): number {
+  const halfMs = Math.max(Math.min(recordedMs, ownMs) / 2, Math.min(SKEW_MS, ownMs / 2));
+  // When daylight saving time begins, two hours shrink to one, and the earlier call may have been late.
+  return halfMs === REPEATED_HOUR_MS ? halfMs - SKEW_MS : halfMs;
+}
+
 /** Adds a tick, and joins it with the adjacent series of its period. */
 function withTick(begun: readonly Series[], at: number, periodMs: number): Series[] {
   const adjacent = begun.filter(
@@ -118,7 +125,7 @@ export class LastTick {
   hasBegun(at: number, isDueTime: boolean): "yes" | "maybe" | "no" {
     const answers = this.#begun.map(([first, last, period = this.#periodMs]) => {
       const distance = Math.max(first - at, at - last);
-      if (distance >= Math.min(period, this.#periodMs) / 2) return "no";
+      if (distance >= toleranceMs(period, this.#periodMs)) return "no";
       if (isDueTime && (period === this.#periodMs ? distance > REPEATED_HOUR_MS : distance >= SKEW_MS)) return "no";
       // A series that starts at 0 stands for ticks that the record has forgotten.
       if (first === 0 && distance < 0) return "maybe";
@@ -130,7 +137,7 @@ export class LastTick {
 
   /** Whether a later tick has begun. Ticks in the future come from a wrong clock, and must not block the job. */
   hasBegunAfter(at: number): boolean {
-    return this.#begun.some(([first]) => first > at && !this.isInFuture(first));
+    return this.#begun.some(([first]) => first > at && first <= Date.now() + Math.min(SKEW_MS, this.#periodMs / 2));
   }
 
   isInFuture(at: number): boolean {

@@ -106,29 +106,27 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
     checkWhole(bytes, value, key) {
       if (losesDigits(TEXT.decode(bytes, key)))
         throw badValue(key, `has a number that an update would round. ${ROUNDED}`);
-      if (schema === undefined || contains(plain(value, key), ANY_JSON.decode(bytes, key))) return;
+      const field = schema && changedField(ANY_JSON.decode(bytes, key), plain(value, key));
+      if (field === undefined) return;
       throw badValue(
         key,
-        "has parts that the schema drops or changes, so an update would lose them. Use a schema that keeps them, such as a looseObject",
+        `has parts that the schema drops or changes, so an update would lose them: ${field}. Use a schema that keeps them, such as a looseObject`,
       );
     },
     settle(given, path, key) {
-      if (schema === undefined) return given;
-      const read = (value: unknown): Value => check(plain(value, path), refusing(path));
-      let value = read(given);
-      const dropped = droppedField(plain(given, path), plain(value, path));
-      if (dropped !== undefined)
-        throw badValue(key, `would lose the field ${JSON.stringify(dropped)}, because the schema drops it`);
-      // A further pass may only add fields. It does if a default lacks the defaults within it.
-      for (let pass = 0; pass < MAX_PASSES; pass++) {
-        const [before, after] = [plain(value, path), plain((value = read(value)), path)];
+      // A second pass adds the defaults within a default, which zod leaves out of the first.
+      for (let [value, pass] = [given, 0]; schema !== undefined; pass++) {
+        const before = plain(value, path);
+        const after = plain((value = check(plain(value, path), refusing(path))), path);
         if (isDeepStrictEqual(before, after)) return value;
-        if (!contains(after, before)) break;
+        const field = changedField(before, after) ?? (pass === MAX_PASSES ? "value" : undefined);
+        if (field !== undefined)
+          throw badValue(
+            key,
+            `would not be read as the function returned it, because the schema drops or changes ${field}. Convert it in the function instead`,
+          );
       }
-      throw badValue(
-        key,
-        "would change with each read, because the schema transforms it. Convert it outside the schema",
-      );
+      return given;
     },
     operand(_, path) {
       throw wrong(path, "would compare the text of JSON, in which 10 is less than 9. Compare the modRevision instead");
@@ -154,19 +152,15 @@ function plain(value: unknown, path: string): unknown {
   return JSON.parse(stringify(value, path));
 }
 
-/** Whether `whole` has all fields of `part`. It may have more, such as defaults, and its strings may be trimmed. */
-function contains(whole: unknown, part: unknown): boolean {
-  if (!isObject(part) || !isObject(whole)) return whole === part || (typeof part === "string" && whole === part.trim());
-  return Object.entries(part).every(([name, each]) => contains(whole[name], each));
-}
-
-/** The name of a field with data that `kept` lacks. A list that a schema has shortened on purpose has none. */
-function droppedField(given: unknown, kept: unknown): string | undefined {
-  if (!isObject(given) || !isObject(kept) || (Array.isArray(given) && given.length !== kept["length"]))
-    return undefined;
-  return Object.entries(given)
-    .map(([name, each]) => (kept[name] === undefined && (each ?? "") !== "" ? name : droppedField(each, kept[name])))
-    .find((name) => name !== undefined);
+/** The path of a field that `after` lacks or has changed. Added fields, such as defaults, and trimming do not count. */
+function changedField(before: unknown, after: unknown, path = "value"): string | undefined {
+  if (!isObject(before) || !isObject(after))
+    return after === before || (typeof before === "string" && after === before.trim()) ? undefined : path;
+  for (const [name, each] of Object.entries(before)) {
+    const changed = changedField(each, after[name], `${path}.${name}`);
+    if (changed !== undefined) return changed;
+  }
+  return undefined;
 }
 
 /** Whether `other` differs from `value` only where `again` does too, as in a default that is random. */

@@ -21,7 +21,7 @@ import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { positionIn } from "./named-cluster.ts";
 import { deleted, page, written } from "./openapi/key-responses.ts";
 import { anyBytes, consistency, decimal, keyIn, pageCursor, utf8Bytes } from "./parameters.ts";
-import { rangeDocument } from "./record-documents.ts";
+import { cursorsIn, rangeDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route, RAW_BYTES } from "./routes.ts";
 import { sendRead } from "./send-in-slice.ts";
@@ -182,23 +182,19 @@ function write(reply: FastifyReply, keyWrite: KeyWrite, input: Given<typeof COND
 function list(reply: FastifyReply, input: Given<typeof RANGE>): void {
   const { service } = reply.request.client;
   const cursor = positionIn(service, input.cursor);
-  const { prefix = NO_BYTES, after, revision = cursor?.revision ?? 0, limit = DEFAULT_RANGE_LIMIT, only } = input;
+  const { prefix = NO_BYTES, after, limit = DEFAULT_RANGE_LIMIT, only } = input;
+  const [keys, revision] = [keysWithPrefix(prefix), input.revision || (cursor?.revision ?? 0)];
   if (cursor !== undefined && after !== undefined) throw badRequest("Give either cursor or after.");
-  const range = rangeAfter(keysWithPrefix(prefix), cursor?.after ?? after);
+  if (cursor !== undefined && (revision !== cursor.revision || !includesKey(keys, cursor.after)))
+    throw badRequest("The cursor is from a list with another prefix or revision.");
   // The cursor has the end of its list, so a later page needs no prefix. A prefix that is given can end it sooner.
-  const keepsEnd = cursor === undefined || !(isToTheEnd(range) || includesKey(range, cursor.end));
-  const query = {
-    type: "range",
-    start: range.start,
-    end: keepsEnd ? range.end : cursor.end,
-    revision,
-    limit,
-    ...(only && { only }),
-  } as const;
+  const end = cursor !== undefined && (isToTheEnd(keys) || includesKey(keys, cursor.end)) ? cursor.end : keys.end;
+  const range = rangeAfter({ ...keys, end }, cursor?.after ?? after);
+  const query = { type: "range", ...range, revision, limit, ...(only && { only }) } as const;
   const answer = (_: FastifyReply, page: RangeResult): void => {
     // Give all pages of a list one revision, so that a watch can go on from any of them.
     const shown = cursor === undefined ? page : { ...page, revision };
-    void reply.send(rangeDocument(query, shown, service.identity().cluster));
+    void reply.send(rangeDocument(query, shown, cursorsIn(service.identity().cluster)));
   };
   sendRead(reply, query, answer, input.consistency);
 }

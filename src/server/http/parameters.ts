@@ -34,7 +34,7 @@ export function keyIn(bytes: Check<Uint8Array>): Check<Uint8Array> {
   return described({ ...bytes.schema, minLength: 1, maxLength: MAX_KEY_BYTES }, mapped(bytes, keyOf));
 }
 
-/** What `cursorOf` has written. */
+/** What `cursorsIn` has written. */
 export interface PageCursor {
   readonly after: Uint8Array;
   readonly end: Uint8Array;
@@ -42,9 +42,9 @@ export interface PageCursor {
 }
 
 export const pageCursor = readWithClusterId(
-  "[A-Za-z0-9_-]{2,}~[A-Za-z0-9_-]{2,}~[0-9]{1,16}",
+  "[0-9]{1,16}~[A-Za-z0-9_-]{2,}~[A-Za-z0-9_-]{2,}~",
   (value, path): PageCursor => {
-    const [, first = "", second = "", revision] = /^([\w-]+)~([\w-]+)~(\d{1,16})$/.exec(value as string) ?? [];
+    const [, revision, first = "", second = ""] = /^(\d{1,16})~([\w-]+)~([\w-]+)~$/.exec(value as string) ?? [];
     const [after, end] = [decodeBase64(first, "base64url"), decodeBase64(second, "base64url")];
     if (!after?.length || !end?.length) throw wrong(path, "must be the cursor from an earlier response");
     return { after, end, revision: decimal()(revision, path) };

@@ -10,30 +10,31 @@ import {
 } from "../../store/transactions/transaction.ts";
 import { withClusterId } from "./named-cluster.ts";
 
+/** Makes the cursor of a page that ends with `last`. `newest` is the revision that a query without one has read. */
+export type Cursors = (query: RangeQuery, newest: number, last: RangeItem | undefined) => string | undefined;
+
+/**
+ * A cursor says at which revision a page was read, where it has ended, and where its range ends. `pageCursor` reads it.
+ * A sorted or filtered page has none, because `GET /v1/kv` would go on with other keys. Nor have the queries in
+ * `except`.
+ */
+export function cursorsIn(cluster: string | null, except?: ReadonlySet<object>): Cursors {
+  return (query, newest, last) => {
+    const isInKeyOrder = query.order === undefined || (query.order.by === "key" && !query.order.descending);
+    if (last === undefined || !isInKeyOrder || query.filter !== undefined || except?.has(query)) return undefined;
+    const bounds = [last.key, query.end].map((key) => Buffer.from(key).toString("base64url"));
+    return withClusterId(`${query.revision || newest}~${bounds.join("~")}~`, cluster);
+  };
+}
+
 /** A page of keys as JSON. */
 export function rangeDocument(
   query: RangeQuery,
   { revision, items, more, count }: RangeResult,
-  cluster: string | null,
+  cursors: Cursors,
 ): object {
-  const cursor = more ? cursorOf(query, revision, items.at(-1), cluster) : undefined;
+  const cursor = more ? cursors(query, revision, items.at(-1)) : undefined;
   return { revision, count, items: items.map(itemDocument), more, cursor };
-}
-
-/**
- * Says where a page has ended, where its range ends, and at which revision it was read. `pageCursor` reads it. A sorted
- * or filtered page has none, because `GET /v1/kv` would go on with other keys.
- */
-export function cursorOf(
-  query: RangeQuery,
-  newest: number,
-  last: RangeItem | undefined,
-  cluster: string | null,
-): string | undefined {
-  const isInKeyOrder = query.order === undefined || (query.order.by === "key" && !query.order.descending);
-  if (last === undefined || !isInKeyOrder || query.filter !== undefined) return undefined;
-  const bounds = [last.key, query.end].map((key) => Buffer.from(key).toString("base64url"));
-  return withClusterId([...bounds, query.revision || newest].join("~"), cluster);
 }
 
 /** Keys are text, or `keyBase64` for the rare key that is not valid UTF-8. */
@@ -52,19 +53,15 @@ export function recordDocument({ value, createRevision, modRevision, version, le
   return lease === NO_LEASE ? document : { ...document, lease: leaseToText(lease) };
 }
 
-export function transactionDocument(
-  transaction: Transaction,
-  outcome: TransactionResult,
-  cluster: string | null,
-): object {
+export function transactionDocument(transaction: Transaction, outcome: TransactionResult, cursors: Cursors): object {
   const { revision, succeeded } = outcome;
   const results = outcome.results.map((result, index) =>
-    resultDocument(stepAt(transaction, outcome, index), result, cluster),
+    resultDocument(stepAt(transaction, outcome, index), result, cursors),
   );
   return { revision, succeeded, results };
 }
 
-export function resultDocument(step: Operation, result: OperationResult, cluster: string | null): object {
+export function resultDocument(step: Operation, result: OperationResult, cursors: Cursors): object {
   const { type, revision } = result;
   switch (type) {
     case "put":
@@ -72,9 +69,9 @@ export function resultDocument(step: Operation, result: OperationResult, cluster
     case "delete":
       return { type, revision, deleted: result.deleted, previous: result.previous.map(itemDocument) };
     case "range":
-      return { type, ...rangeDocument(step as RangeQuery, result, cluster) };
+      return { type, ...rangeDocument(step as RangeQuery, result, cursors) };
     case "transaction":
-      return { type, ...transactionDocument(step as Transaction, result, cluster) };
+      return { type, ...transactionDocument(step as Transaction, result, cursors) };
   }
 }
 

@@ -6,7 +6,12 @@ import { limitError } from "../../base/limit-errors.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import type { RangeItem, RangeResult } from "../../store/records.ts";
-import { findRecords, lacksRecords, type Outcome } from "../../store/transactions/missing-records.ts";
+import {
+  findRecords,
+  lacksRecords,
+  type Outcome,
+  readsBetweenWrites,
+} from "../../store/transactions/missing-records.ts";
 import { withoutRecords } from "../../store/transactions/result-codec.ts";
 import type { StepRecords } from "../../store/transactions/step-records.ts";
 import {
@@ -17,7 +22,14 @@ import {
 } from "../../store/transactions/transaction.ts";
 import { type ChunkContext, memberHistory } from "../service/range-chunks.ts";
 import { written } from "./backup-stream.ts";
-import { cursorOf, itemDocument, recordDocument, resultDocument, transactionDocument } from "./record-documents.ts";
+import {
+  type Cursors,
+  cursorsIn,
+  itemDocument,
+  recordDocument,
+  resultDocument,
+  transactionDocument,
+} from "./record-documents.ts";
 
 /** Returns the JSON of a transaction's result. If that lacks records, it streams the whole result instead. */
 export function respondToTransaction(
@@ -25,20 +37,15 @@ export function respondToTransaction(
   transaction: Transaction,
   outcome: Outcome,
 ): object | Promise<void> {
-  const { cluster } = reply.request.client.service.identity();
+  const cursors = cursorsIn(reply.request.client.service.identity().cluster, readsBetweenWrites(transaction, outcome));
   const { repeated } = outcome;
-  if (!lacksRecords(transaction, outcome)) return { ...transactionDocument(transaction, outcome, cluster), repeated };
+  if (!lacksRecords(transaction, outcome)) return { ...transactionDocument(transaction, outcome, cursors), repeated };
   // Drop the records that did fit, so that a slow client keeps none in memory.
-  return stream(reply, transaction, { ...withoutRecords(outcome), repeated }, cluster);
+  return stream(reply, transaction, { ...withoutRecords(outcome), repeated }, cursors);
 }
 
 /** Reads each chunk once the client has taken the one before. A late error cuts the connection, and so the JSON. */
-async function stream(
-  reply: FastifyReply,
-  transaction: Transaction,
-  bare: Outcome,
-  cluster: string | null,
-): Promise<void> {
+async function stream(reply: FastifyReply, transaction: Transaction, bare: Outcome, cursors: Cursors): Promise<void> {
   using context = contextOf(reply);
   const headers = { ...reply.getHeaders(), "content-type": "application/json; charset=utf-8" } as OutgoingHttpHeaders;
   const start = (): FastifyReply["raw"] => (reply.sent ? reply.raw : reply.hijack().raw.writeHead(200, headers));
@@ -46,7 +53,7 @@ async function stream(
     const records = await findRecords(memberHistory(context), transaction, { ...bare, repeated: true });
     // Send text only together with records, so that an error of the first read still gets its own status.
     const unsent: string[] = [];
-    for await (const piece of jsonOf(transaction, bare, records, cluster)) {
+    for await (const piece of jsonOf(transaction, bare, records, cursors)) {
       if (typeof piece === "string") unsent.push(piece);
       else if (!(await written(start(), Buffer.from(unsent.splice(0).concat(piece.splice(0)).join(""))))) return;
     }
@@ -85,26 +92,21 @@ async function* jsonOf(
   transaction: Transaction,
   { results, ...fields }: Omit<Outcome, "repeated">,
   all: ReadonlyMap<OperationResult, StepRecords>,
-  cluster: string | null,
+  cursors: Cursors,
 ): Pieces {
   yield `${JSON.stringify(fields).slice(0, -1)},"results":[`;
   for (const [index, result] of results.entries()) {
     const [step, records] = [stepAt(transaction, fields, index), all.get(result)];
     if (index > 0) yield ",";
-    if (result.type === "transaction") yield* jsonOf(step as Transaction, result, all, cluster);
-    else if (records === undefined) yield JSON.stringify(resultDocument(step, result, cluster));
-    else yield* jsonOfStep(step, result, records, cluster);
+    if (result.type === "transaction") yield* jsonOf(step as Transaction, result, all, cursors);
+    else if (records === undefined) yield JSON.stringify(resultDocument(step, result, cursors));
+    else yield* jsonOfStep(step, result, records, cursors);
   }
   yield "]}";
 }
 
-async function* jsonOfStep(
-  step: Operation,
-  result: OperationResult,
-  records: StepRecords,
-  cluster: string | null,
-): Pieces {
-  const fields = { ...resultDocument(step, result, cluster), items: undefined, previous: undefined, more: undefined };
+async function* jsonOfStep(step: Operation, result: OperationResult, records: StepRecords, cursors: Cursors): Pieces {
+  const fields = { ...resultDocument(step, result, cursors), items: undefined, previous: undefined, more: undefined };
   yield JSON.stringify(fields).slice(0, -1);
   if (result.type === "put") {
     yield* records.chunks(([item]) => `,"previous":${JSON.stringify(item && recordDocument(item))}`);
@@ -120,6 +122,6 @@ async function* jsonOfStep(
     return separator + JSON.stringify(items.map(itemDocument)).slice(1, -1);
   });
   if (step.type !== "range") return yield "]}";
-  const cursor = records.more ? cursorOf(step, result.revision, last, cluster) : undefined;
+  const cursor = records.more ? cursors(step, result.revision, last) : undefined;
   yield `],${JSON.stringify({ more: records.more, cursor }).slice(1)}`;
 }

@@ -82,6 +82,13 @@ export async function addRecords(
   return whole;
 }
 
+/** The steps that ran after one write and before another. No revision has the state that they saw. */
+export function readsBetweenWrites(transaction: Transaction, outcome: TransactionResult): ReadonlySet<Operation> {
+  const steps = stepsOf(transaction, outcome);
+  const between = steps.slice(steps.findIndex(hasWritten) + 1, Math.max(0, steps.findLastIndex(hasWritten)));
+  return new Set(between.map(({ operation }) => operation));
+}
+
 /** Whether a write is of one of synod's own keys that an earlier delete has spared. No revision shows that state. */
 function wasLeftOut({ range, span }: Write, earlier: readonly Write[]): boolean {
   const isOwn = isOneKey(range) ? isOwnKey(range.start) : range.dataOnly !== true;

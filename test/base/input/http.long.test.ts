@@ -189,7 +189,9 @@ describe("POST /v1/transactions", () => {
 });
 
 it("a list takes a cursor or a key to start after, but not both", async () => {
-  expect(await statusOf(await startApi(), { method: "GET", path: "/v1/kv" }, { query: "cursor=YQ&after=b" })).toBe(400);
+  expect(
+    await statusOf(await startApi(), { method: "GET", path: "/v1/kv" }, { query: "cursor=1~YQ~Yg~&after=b" }),
+  ).toBe(400);
 });
 
 it("a key that is not percent-encoded does not become another key", async () => {

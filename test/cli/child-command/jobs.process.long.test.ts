@@ -156,8 +156,7 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
   });
 
   describe.each(["lock", "elect", "register"])("of %s, whose worker has a session of its own,", (command) => {
-    const PARENT = `perl -MPOSIX -e '$| = 1; print "command $$.\\n"; fork or setsid, exec "sh", "-c", $ENV{WORKER};
-      $SIG{USR1} = sub { exit 3 }; sleep 600'`;
+    const PARENT = `perl -MPOSIX -e '$| = 1; print "command $$.\\n"; fork or setsid, exec "sh", "-c", $ENV{WORKER}; sleep 600'`;
     const commandOf = ({ output }: Run): number => Number(/command (\d+)/.exec(output)?.[1]);
     const groupOf = async (run: Run): Promise<number> => Number(statOf(String(await run.number("synod")))?.group);
     const FROM_THE_TERMINAL: Record<string, (run: Run) => unknown> = {
@@ -198,7 +197,6 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
       const signal = (name: NodeJS.Signals) => (run: Run) => process.kill(commandOf(run), name);
       const cases: Record<string, readonly [string, (typeof SESSIONS)[number], (run: Run) => unknown]> = {
         "SIGKILL without a terminal": [exec, "without a terminal", signal("SIGKILL")],
-        "a failure": [exec, "without a terminal", signal("SIGUSR1")],
         "a worker without the environment": [`exec env -i WORKER="$WORKER" ${PARENT}`, terminal, signal("SIGHUP")],
         "a script that handles SIGHUP": [`trap 'sleep 1' HUP; ${PARENT}`, terminal, (run) => run.child.kill("SIGKILL")],
       };
@@ -230,9 +228,18 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
     expect(await run.number("exit")).toBe(3);
   });
 
-  it("spares the daemon of a starter such as pg_ctl, although the script fails right afterward", async () => {
-    const run = await start("lock", `sh -c 'setsid sh -c "$WORKER" & sleep 2'; exit 3`);
-    expect([await run.number("exit"), isAlive(await run.number("worker"))]).toEqual([3, true]);
+  it.for([
+    ["a starter such as pg_ctl that times out", `exec sh -c 'setsid sh -c "$WORKER" & sleep 2; exit 3'`, 3],
+    ["a starter in a script that then fails", `sh -c 'setsid sh -c "$WORKER" & sleep 2'; exit 3`, 3],
+    ["a script whose pipe breaks", `setsid -f sh -c "$WORKER"; sleep 0.02; exit 141`, 141],
+  ] as const)("spares the daemon of %s", async ([, script, code]) => {
+    const run = await start("lock", script, { session: code === 141 ? "on a terminal" : "without a terminal" });
+    expect([await run.number("exit"), isAlive(await run.number("worker"))]).toEqual([code, true]);
+  });
+
+  it("runs with little address space", async () => {
+    const run = await start("lock", `ulimit -v 1600000; $SYNOD lock "inner-$$" -- sh -c 'exit 3'`);
+    expect(await run.number("exit")).toBe(3);
   });
 
   it("ends although all processes whose command line names synod are killed", async () => {

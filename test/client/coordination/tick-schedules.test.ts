@@ -70,6 +70,7 @@ describe("after a change of the schedule", () => {
     ["hourly, a minute later", [0, HOUR, "at"], [MINUTE, HOUR, "at"], "warns"],
     ["hourly to daily, ten minutes later, without at", [0, HOUR, "now"], [10 * MINUTE, DAY, "now"], "warns"],
     ["hourly to daily, at the same time", [0, HOUR, "at"], [0, DAY, "at"], "is done"],
+    ["each minute to daily, from a replica that is late", [0, MINUTE, "now"], [40_000, DAY, "now"], "is done"],
     ["daily to hourly, a few seconds apart", [0, DAY, "now"], [9_000, HOUR, "at"], "is done"],
   ])("%s", async ([, old, [time, everyMs, style], result]) => {
     const { play } = await startJob();
@@ -117,11 +118,18 @@ describe.for(["at", "now"] as const)("with %s", (style) => {
     ["a day has 23 hours", DAY, [0, 23, 47], "runs"],
     ["a day has 25 hours", DAY, [0, 25, 49], "runs"],
     ["two hours shrink to one", 2 * HOUR, [0, 1, 3], "runs"],
+    ["two hours shrink to one, after a call that was late", 2 * HOUR, [0.001, 1, 3], "runs"],
     ["two hours grow to three", 2 * HOUR, [0, 3, 5], "runs"],
     ["the time of a daily job comes twice", DAY, [0, 1, 25], "warns"],
   ])("on the day on which %s", async ([, everyMs, hours, result]) => {
     const { play } = await startJob();
     expect(await play(hours.map((hour) => [hour * HOUR, everyMs, style]))).toEqual(["runs", result, "runs"]);
+  });
+
+  it("the ticks before one that has run ahead of its time are not stale", async () => {
+    const { play } = await startJob();
+    const results = await play([0, 3, 1, 2].map((day) => [day * DAY, DAY, style]));
+    expect(results).toEqual(["runs", "runs", "runs", "runs"]);
   });
 
   it.for([YEAR, DAY, -DAY, -YEAR])("later ticks run after a clock was off by %i ms for one run", async (error) => {

@@ -229,7 +229,7 @@ describe("the listing", () => {
         { key: "a/2", value: Buffer.from("a/2").toString("base64"), createRevision: 3, modRevision: 3, version: 1 },
       ],
       more: true,
-      cursor: "YS8y~YTA~6",
+      cursor: "6~YS8y~YTA~",
     });
     const second = (await json(fetch(`${url}/v1/kv?prefix=a%2F&limit=2&after=a%2F2`))).body as {
       items: { key: string }[];
@@ -282,8 +282,11 @@ describe("the listing", () => {
     "cursor=",
     "cursor=a/b",
     "cursor=YS8y",
-    "cursor=YS8y~~6",
-    "cursor=YS8y~YTA~9999999999999999",
+    "cursor=1~YS8y~~",
+    "cursor=1~YS8y~YTA",
+    "cursor=1~YS8y~YTA~&revision=2",
+    "cursor=1~YS8y~YTA~&prefix=b/",
+    "cursor=9999999999999999~YS8y~YTA~",
     `after=${"x".repeat(8193)}`,
   ])("refuses %.30s", async (query) => {
     const { url } = await startApi();

@@ -42,5 +42,7 @@ export function readStateReport(reader: ByteReader): StateReport {
   const [applied, confirmed, standing] = [readCheckpoint(reader), readCheckpoint(reader), STANDINGS[reader.u8()]];
   if (standing === undefined) throw new DecodeError("unknown standing");
   const report = { ...applied, confirmed, standing, asks: reader.boolean() };
-  return reader.remaining > 0 && reader.boolean() ? { ...report, isCopy: true } : report;
+  if (reader.remaining === 0) return report;
+  if (!reader.boolean()) throw new DecodeError("a byte follows the report");
+  return { ...report, isCopy: true };
 }
