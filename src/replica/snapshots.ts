@@ -7,7 +7,7 @@ import type { Machine } from "./machine.ts";
 import { guarded, screened } from "./state/built-ins.ts";
 import { Decoder } from "./state/encoding.ts";
 import { badData, copy, isContainer, kindOf } from "./state/plain-data.ts";
-import { type FrozenState, hashOf, piecesOf, State, synchronously } from "./state/state.ts";
+import { type FrozenState, piecesOf, State, synchronously } from "./state/state.ts";
 
 /** Callbacks for state changes and warnings. They run in the middle of a member's work, and must not throw. */
 export interface MachineObserver {
@@ -23,8 +23,6 @@ const RECORD_KIND = 2;
 const RECORD = { fragment: 0, lastFragment: 1, whole: 2 };
 /** Encoded data is split into fragments of this size, because one string can exceed the size of a snapshot record. */
 const FRAGMENT_BYTES = 256 * 1024;
-/** Up to this size, a state is also restored when it is saved, to find what the user's format loses. */
-const CHECKED_BYTES = 1e6;
 
 /** The user's state, and its way into and out of a snapshot. */
 export class UserTable implements StateTable {
@@ -66,14 +64,9 @@ export class UserTable implements StateTable {
     try {
       if (snapshots) {
         const parts = guarded(() => synchronously(snapshots.save(frozen.draft()))[Symbol.iterator]());
-        const saved: unknown[] | null = this.state.weight <= CHECKED_BYTES ? [] : null;
-        for (let part; !(part = guarded(() => parts.next())).done;) {
-          const value = copy(part.value, ["part"]);
-          saved?.push(value);
-          yield* writePieces(writer, piecesOf(value));
-        }
-        if (saved === null || hashOf(this.#restore(saved).pieces()) === hashOf(frozen.pieces())) return;
-        throw new Error("snapshots.restore returns another state, or its keys in another order");
+        for (let part; !(part = guarded(() => parts.next())).done;)
+          yield* writePieces(writer, piecesOf(copy(part.value, ["part"])));
+        return;
       }
     } catch (cause) {
       // Fall back to the built-in format, because without snapshots the WAL would fill the disk.

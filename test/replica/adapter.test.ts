@@ -168,18 +168,6 @@ describe("a snapshot", () => {
   });
 });
 
-it.each<[string, (parts: unknown[]) => unknown]>([
-  ["loses a field", ([count]) => ({ count })],
-  ["changes the order of keys", ([count]) => ({ owner: "ada", count })],
-  ["throws", () => JSON.parse("")],
-])("saves a small state in the built-in format, if snapshots.restore %s", async (_, restore) => {
-  const snapshots = { save: ({ count }: { count: number }) => [count], restore };
-  const log = new OneLog({ ...counter, initial: { count: 0, owner: "ada" }, snapshots } as Machine);
-  await log.calls.execute(5);
-  const restored = log.restored().read((state) => JSON.stringify(state));
-  expect([restored, log.warnings]).toEqual(['{"count":5,"owner":"ada"}', ["SYNOD_ERR_CALLBACK"]]);
-});
-
 it("restores the saved tree, even if snapshots.restore uses one object for equal values", () => {
   const snapshots = { save: () => [], restore: () => twice([]) };
   const restored = new OneLog({ initial: [[], []], apply() {}, snapshots }).restored();

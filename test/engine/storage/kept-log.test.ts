@@ -33,6 +33,13 @@ it("the log below the snapshot lasts through a clean stop, and through a later c
   for (let start = 0; start < 2; start++) expect(await keptAfterStart(disk)).toEqual(["one", "two"]);
 });
 
+it("lasts through a start that fails before the member runs", async () => {
+  const { disk, storage } = await keeping();
+  await storage.close();
+  await (await Boot.start(disk)).storage.close();
+  expect(await keptAfterStart(disk)).toEqual(["one", "two"]);
+});
+
 it("is not trusted without a clean stop", async () => {
   const { disk, storage } = await keeping();
   await storage.progress.save();

@@ -99,9 +99,8 @@ it("guards the user's snapshots too", () => {
     },
   });
   log.restored();
-  // Saving calls `restore` too, and would fall back to the built-in format.
-  let calls = 0;
-  const later = { save: (path: string[]) => path, restore: (path: string[]) => (calls++ > 0 ? restore(path) : path) };
-  expect(() => new OneLog({ ...machine, snapshots: later }).restored()).toThrow("built-ins");
+  expect(() => new OneLog({ ...machine, snapshots: { save: (path: string[]) => path, restore } }).restored()).toThrow(
+    "built-ins",
+  );
   expect([log.warnings, "x" in Object]).toEqual([["SYNOD_ERR_CALLBACK"], false]);
 });

@@ -30,7 +30,7 @@ const AGREED_TICKS = 3;
 
 const OTHER_REPLAY =
   "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
-  "The directory is intact. Start the earlier code again, and call close(). New code then replays nothing.";
+  "The directory is intact. Start the code that ran last, and call close(). New code then replays nothing.";
 const ALARM =
   "This member's state differs from the cluster's, although their logs agree. " +
   "Either apply has changed without a new version, or it is not deterministic.";

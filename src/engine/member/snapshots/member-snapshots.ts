@@ -185,7 +185,8 @@ export class MemberSnapshots {
     await this.taker.stop();
     const { core, parts } = this.#context;
     const [above, through] = [core.log.deletedThrough, core.status().snapshotSlot];
-    if (Math.min(...this.#voters) < through && above < through) parts.storage.progress.keptLog = { above, through };
+    const isNeeded = Math.min(...this.#voters) < through && above < through;
+    parts.storage.progress.keptLog = isNeeded ? { above, through } : undefined;
   }
 
   needs(slot: Slot): boolean {

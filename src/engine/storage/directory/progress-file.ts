@@ -50,7 +50,7 @@ export class ProgressFile implements Progress {
     this.confirmed = saved?.confirmed;
     this.applied = saved?.applied;
     this.copiedSlot = saved?.copiedSlot;
-    this.#savedLog = saved?.keptLog;
+    this.keptLog = this.#savedLog = saved?.keptLog;
     this.#watermark = watermark;
   }
 

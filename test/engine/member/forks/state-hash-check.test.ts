@@ -20,7 +20,7 @@ describe("one member", () => {
   it.for(Object.entries(WRONG))("refuses a replay with another %s, and keeps nothing of it", async ([, next]) => {
     const { cluster, a, deploy, totals } = await running(1);
     await deploy(a, next, "kill");
-    expect(a.member.status.fence?.reason).toContain("Start the earlier code again");
+    expect(a.member.status.fence?.reason).toContain("Start the code that ran last");
     await deploy(a, RIGHT);
     await deploy(a, next);
     expect([cluster.verdicts, totals()]).toEqual([["ready"], [100]]);
