@@ -114,8 +114,9 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
       );
     },
     settle(given, path, key) {
+      if (schema === undefined) return given;
       // A second pass adds the defaults within a default, which zod leaves out of the first.
-      for (let [value, pass] = [given, 0]; schema !== undefined; pass++) {
+      for (let [value, pass] = [given, 0]; ; pass++) {
         const before = plain(value, path);
         const after = plain((value = check(plain(value, path), refusing(path))), path);
         if (isDeepStrictEqual(before, after)) return value;
@@ -126,7 +127,6 @@ export function jsonFormat<Value>(schema: Schema<Value> | undefined): Format<Val
             `would not be read as the function returned it, because the schema drops or changes ${field}. Convert it in the function instead`,
           );
       }
-      return given;
     },
     operand(_, path) {
       throw wrong(path, "would compare the text of JSON, in which 10 is less than 9. Compare the modRevision instead");
