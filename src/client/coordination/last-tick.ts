@@ -57,7 +57,7 @@ export function isLater(at: number, other: number, periodMs: number): boolean {
   return at - other >= periodMs / 2;
 }
 
-/** How far a call must be from a tick of the period `recordedMs` to be another tick. */
+/** The least distance between a call and a tick of the period `recordedMs` that makes them two ticks. */
 function toleranceMs(recordedMs: number, ownMs: number): number {
   const halfMs = Math.max(Math.min(recordedMs, ownMs) / 2, Math.min(SKEW_MS, ownMs / 2));
   // When daylight saving time begins, two hours shrink to one, and the earlier call may have been late.
