@@ -211,7 +211,8 @@ export class Client<Value = string> {
    * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, after lasting conflicts or an outage. Nothing was
    *   changed.
    * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the format, or the new one the schema. Also if
-   *   writing JSON would lose a field or a digit, or if the schema would change the value at each read.
+   *   writing JSON would lose a field or a digit, or if the schema changes the result, apart from defaults and
+   *   trimming.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */

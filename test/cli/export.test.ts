@@ -63,6 +63,26 @@ it("an import overwrites a key that gets a new TTL before each of its writes", a
   expect([String(output), (await client.get("busy"))?.value]).toEqual(["Imported 1 key.\n", "imported"]);
 });
 
+it("an import asks about a key that gets a new value and TTL before each read, and then writes it", async () => {
+  const { client, url, service } = await start();
+  const read = service.read.bind(service);
+  service.read = (...call) => {
+    const put = {
+      type: "put",
+      key: Buffer.from("busy"),
+      value: Buffer.from(`${service.requests}`),
+      lease: 0n,
+    } as const;
+    const transaction = { compares: [], success: [{ ...put, ttlMs: DAY_MS, returnPrevious: false }], failure: [] };
+    service.execute({ type: "transaction", transaction, retry: { kind: "none" } });
+    read(...call);
+  };
+  const { output } = await kv(url, ["import", "--yes"], fileOf({ key: "busy", value: "imported" }));
+  service.read = read;
+  expect(String(output)).toMatch(/overwrites 1 key[^]*Imported 1 key\.\n$/);
+  expect((await client.get("busy"))?.value).toBe("imported");
+});
+
 it("an import leaves a key on a granted lease alone, even if it appears after the comparison", async () => {
   const { client, url, service } = await start();
   const { id } = await client.grantLease({ ttlMs: 60_000 });

@@ -50,15 +50,20 @@ export async function readNewQuery<T extends Query["type"]>(
   return await client.read<T>(query, {});
 }
 
-/** The history has no leases. So a record that was replaced gets the key's present TTL, if the value is the same. */
-export function ttlsIn(client: RawClient): ReadTtls {
+/**
+ * The history has no leases, so a record that was replaced gets the key's present TTL. For an export, that needs the
+ * same value. An import must only learn whether the record that it read is on a granted lease.
+ */
+export function ttlsIn(client: RawClient, purpose: "export" | "import"): ReadTtls {
   return async (items) => {
     const { remainingMs } = await readNewQuery(client, { type: "ttls", keys: items.map(({ key }) => key) });
     const records = await Promise.all(items.map(({ key }) => client.get(key)));
     return items.map(({ lease, value }, index) => {
-      const now = records[index];
-      if (!now || (now.lease !== lease && Buffer.compare(now.value, value) !== 0)) return null;
-      return now.lease === NO_LEASE ? Infinity : (remainingMs[index] ?? null);
+      const [now, leftMs = null] = [records[index], remainingMs[index]];
+      if (now?.lease === lease) return leftMs;
+      if (purpose === "import") return leftMs ?? Infinity;
+      if (!now || Buffer.compare(now.value, value) !== 0) return null;
+      return now.lease === NO_LEASE ? Infinity : leftMs;
     });
   };
 }

@@ -16,7 +16,7 @@ export async function exportKeys(prefix: string, flags: EndpointFlags & { readon
   const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
   const exportedKeys = await printExport(
     pagesOf(client, range, (query) => client.read(query, {})),
-    ttlsIn(client),
+    ttlsIn(client, "export"),
   );
   // Warn if no key matched: in `synod kv export FILE`, the file name is taken as a prefix.
   if (exportedKeys === 0 && prefix !== "")

@@ -84,7 +84,7 @@ async function writableIn(client: RawClient, batch: readonly Pair[]): Promise<Co
   const pairs = batch.filter(({ leased }) => !leased);
   const records = await Promise.all(pairs.map(async ({ key }) => ({ key, record: await client.get(key) })));
   const existing = records.flatMap(({ key, record }) => (record === null ? [] : { ...record, key }));
-  const present = new Map((await pairsOf(existing, ttlsIn(client))).map((pair) => [pair.key, pair]));
+  const present = new Map((await pairsOf(existing, ttlsIn(client, "import"))).map((pair) => [pair.key, pair]));
   return pairs.map((pair) => ({ ...pair, now: present.get(pair.key) })).filter(({ now }) => !now?.leased);
 }
 

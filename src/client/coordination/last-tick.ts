@@ -58,8 +58,8 @@ export function isLater(at: number, other: number, periodMs: number): boolean {
 }
 
 /** The least distance between a call and a tick of the period `recordedMs` that makes them two ticks. */
-function toleranceMs(recordedMs: number, ownMs: number): number {
-  const halfMs = Math.max(Math.min(recordedMs, ownMs) / 2, Math.min(SKEW_MS, ownMs / 2));
+function toleranceMs(recordedMs: number, ownMs: number, isDueTime: boolean): number {
+  const halfMs = Math.max(Math.min(recordedMs, ownMs) / 2, isDueTime ? 0 : Math.min(SKEW_MS, ownMs / 2));
   // When daylight saving time begins, two hours shrink to one, and the earlier call may have been late.
   return halfMs === REPEATED_HOUR_MS ? halfMs - SKEW_MS : halfMs;
 }
@@ -125,7 +125,7 @@ export class LastTick {
   hasBegun(at: number, isDueTime: boolean): "yes" | "maybe" | "no" {
     const answers = this.#begun.map(([first, last, period = this.#periodMs]) => {
       const distance = Math.max(first - at, at - last);
-      if (distance >= toleranceMs(period, this.#periodMs)) return "no";
+      if (distance >= toleranceMs(period, this.#periodMs, isDueTime)) return "no";
       if (isDueTime && (period === this.#periodMs ? distance > REPEATED_HOUR_MS : distance >= SKEW_MS)) return "no";
       // A series that starts at 0 stands for ticks that the record has forgotten.
       if (first === 0 && distance < 0) return "maybe";

@@ -192,7 +192,7 @@ function list(reply: FastifyReply, input: Given<typeof RANGE>): void {
   const range = rangeAfter({ ...keys, end }, cursor?.after ?? after);
   const query = { type: "range", ...range, revision, limit, ...(only && { only }) } as const;
   const answer = (_: FastifyReply, page: RangeResult): void => {
-    // Give all pages of a list one revision, so that a watch can go on from any of them.
+    // A later page names the revision of its list, so that a watch that goes on from there misses nothing.
     const shown = cursor === undefined ? page : { ...page, revision };
     void reply.send(rangeDocument(query, shown, cursorsIn(service.identity().cluster)));
   };

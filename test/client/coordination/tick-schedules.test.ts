@@ -59,6 +59,7 @@ describe("after a change of the schedule", () => {
   it.for<[string, Call, Call, Result]>([
     ["hourly to daily", [17 * HOUR, HOUR, "at"], [27 * HOUR, DAY, "at"], "runs"],
     ["hourly to daily, ten minutes later", [0, HOUR, "at"], [10 * MINUTE, DAY, "at"], "runs"],
+    ["every ten seconds to daily, ten seconds later", [0, 10_000, "at"], [10_000, DAY, "at"], "runs"],
     ["daily to hourly, ten minutes later", [0, DAY, "at"], [10 * MINUTE, HOUR, "at"], "runs"],
     ["daily, six hours later", [0, DAY, "at"], [6 * HOUR, DAY, "at"], "runs"],
     ["daily, six hours later, and now with at", [0, DAY, "now"], [6 * HOUR, DAY, "at"], "runs"],
