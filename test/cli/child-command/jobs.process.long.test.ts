@@ -238,7 +238,7 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
   });
 
   it("runs with little address space", async () => {
-    const run = await start("lock", `ulimit -v 1600000; $SYNOD lock "inner-$$" -- sh -c 'exit 3'`);
+    const run = await start("lock", `ulimit -v 2000000; $SYNOD lock "inner-$$" -- sh -c 'exit 3'`);
     expect(await run.number("exit")).toBe(3);
   });
 

@@ -54,7 +54,7 @@ describe.each(HOLDERS)("synod $args", ({ args, what }) => {
 
   it("does not say so if somebody else has revoked its lease", async () => {
     const { member, program, endJob } = await startHolder(args);
-    member.service.mislay = () => new SynodError("SYNOD_ERR_NO_SUCH_LEASE");
+    member.service.write = (_command, done) => done(new SynodError("SYNOD_ERR_NO_SUCH_LEASE"));
     await endJob();
     expect(program.output).not.toContain("not released");
   });
