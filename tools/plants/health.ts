@@ -35,7 +35,7 @@ export const HEALTH: readonly Plant[] = [
     patches: [
       {
         file: FILE,
-        replace: "return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs;",
+        replace: "return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs || this.lags;",
         by: "return this.#context.core.knownChosenThrough - this.#context.applier.slot > 1_000;",
       },
     ],
