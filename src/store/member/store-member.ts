@@ -26,7 +26,10 @@ export class StoreMember extends Member<StoreState> {
       applying(command) {
         if (command[commandStart(command)] === COMMANDS.compact.code) holds.beforeCompaction();
       },
-      turnEnded: () => watches.changed(),
+      turnEnded() {
+        watches.noteFirstContact();
+        watches.changed();
+      },
       readsEnded: (error) => watches.endAll(error),
       sweep() {
         watches.tick();
@@ -34,7 +37,6 @@ export class StoreMember extends Member<StoreState> {
         holds.tick();
       },
       isBusy: () => watches.size > 0 || holds.isHolding || history.isShortOfRoom,
-      everySecond: () => watches.noteFirstContact(),
     });
   }
 

@@ -19,6 +19,7 @@ async function keyedMembers() {
   const a = await cluster.members.addWithEtcd("a", ["--key-dir", cluster.keyDir]);
   const b = await cluster.members.add("b", ["--key-dir", cluster.keyDir]);
   await cluster.bootstrap();
+  for (const member of [a, b]) await member.untilServing();
   return { cluster, a, b };
 }
 

@@ -23,9 +23,7 @@ export class MemberWatches extends WatchHub {
   readonly #member: Member<StoreState>;
   /** When this member was last in contact with a leader, on a clock that leaves out pauses of the process. */
   #contactMs = 0;
-  /**
-   * The highest slot known to be chosen when a check first found this member in contact with a leader; null until then.
-   */
+  /** The highest slot known to be chosen when this member first had contact with a leader; null until then. */
   #firstChosen: Slot | null = null;
 
   constructor(member: Member<StoreState>, clock: MemberClock, { deferWatches, watchEnded }: WatchOptions) {
@@ -52,17 +50,14 @@ export class MemberWatches extends WatchHub {
    * watch that begins with the next change would report all changes since.
    */
   #hasCaughtUp(): boolean {
-    this.noteFirstContact();
     return this.#firstChosen !== null && this.#member.appliedSlot >= this.#firstChosen;
   }
 
-  /**
-   * Sets the slot that this member must reach before it serves watches. It also runs every second. Otherwise the first
-   * watch would set that slot, and be refused by a busy follower, which is always slightly behind.
-   */
+  /** Sets the slot that this member must reach before it serves watches. Call this after each turn. */
   noteFirstContact(): void {
+    if (this.#firstChosen !== null) return;
     const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#member.core.status();
-    if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen ??= knownChosenThrough;
+    if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen = knownChosenThrough;
   }
 
   /**

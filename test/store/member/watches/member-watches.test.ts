@@ -57,9 +57,9 @@ it("a member begins no watch with the next change before it has caught up after 
   expect(watch(lone)).toEqual([]);
 });
 
-it("a member that caught up long ago begins its first watch, although it lags at that moment", async () => {
+it.each([0, 1_100])("a member that caught up %i ms ago begins its first watch, although it lags now", async (ms) => {
   const lone = await startMember();
-  await passes(lone, 1_100, true);
+  await passes(lone, ms, true);
   await hear(lone, 2);
   expect(watch(lone)).toEqual([]);
 });
