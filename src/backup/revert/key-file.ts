@@ -37,7 +37,7 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
   try {
     for (let exportedKeys = 0; ; exportedKeys++) {
       const next = await keys.next();
-      if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, ...next.value }));
+      if (next.done === true) return yield Buffer.from(part + endLine({ ...next.value, exportedKeys }));
       part += pairLine(next.value);
       if (part.length < PART_BYTES) continue;
       yield Buffer.from(part);

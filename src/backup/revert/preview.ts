@@ -10,8 +10,9 @@ const HEADINGS = {
   create: (keys: string) => `It brings back ${keys}:`,
   change: (keys: string) => `It overwrites ${keys}:`,
   delete: (keys: string) => `It deletes ${keys} that did not exist then:`,
+  leased: (keys: string) => `It skips ${keys} of locks, scheduled jobs, leases or TTLs:`,
 };
-const SIGNS = { create: "+", change: "~", delete: "-" };
+const SIGNS = { create: "+", change: "~", delete: "-", leased: "!" };
 
 const WRITES = ["create", "change", "delete"] as const;
 
@@ -43,14 +44,13 @@ export class Preview {
 
   *lines(): Generator<string> {
     const counts = this.#counts;
-    for (const kind of WRITES.filter((each) => counts[each] > 0)) {
+    for (const kind of [...WRITES, "leased" as const].filter((each) => counts[each] > 0)) {
       const shown = this.#examples.filter((example) => example.kind === kind);
       yield HEADINGS[kind](count(counts[kind], "key"));
       for (const { text } of shown) yield `  ${SIGNS[kind]} ${text}`;
       if (counts[kind] > shown.length) yield `  and ${counts[kind] - shown.length} more (see --limit)`;
     }
     if (counts.newer > 0) yield `It leaves ${count(counts.newer, "key")} alone that somebody wrote since.`;
-    if (counts.leased > 0) yield `It skips ${count(counts.leased, "key")} of locks, scheduled jobs, leases or TTLs.`;
   }
 }
 

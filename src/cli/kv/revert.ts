@@ -5,6 +5,7 @@ import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
+import { orAborted } from "../../base/time/abort-signals.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { orAdvise } from "../../backup/files/local-files.ts";
 import { keysToReplace } from "../../backup/revert/difference.ts";
@@ -12,7 +13,7 @@ import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts
 import { Preview } from "../../backup/revert/preview.ts";
 import { RevertDirectory } from "../../backup/revert/revert-directory.ts";
 import { keysInCluster, savePast } from "../../backup/revert/read-past-keys.ts";
-import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
+import { type RevertFiles, WriteBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
@@ -150,21 +151,31 @@ interface Writing {
 
 /** Writes the past values back, and reports how far it got. Resolves with whether it wrote all keys. */
 async function write(client: RawClient, files: RevertFiles, { total, guards, clusterLeft }: Writing): Promise<boolean> {
-  let written = 0;
+  const writes = new WriteBack(files);
   const state = (isExact: boolean): string =>
-    `The revert stopped after ${isExact ? "" : "at least "}${written} of ${count(total, "key")}. Run the same command again to see and write the rest.`;
-  const interrupt = (signal: string): void =>
-    void process.stderr.write(`\n${state(false)}\n`, () => process.kill(process.pid, signal));
+    `The revert stopped after ${isExact ? "" : "at least "}${writes.written} of ${count(total, "key")}. Run the same command again to see and write the rest.`;
+  const interrupted = new AbortController();
+  const interrupt = (name: string): void => interrupted.abort(name);
   process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  const signal = AbortSignal.any([clusterLeft, interrupted.signal]);
   try {
-    await withProgress("reverting", async (report) => {
-      for await (const keys of writeBack(client, files, { guards, signal: clusterLeft }))
-        report(`${(written += keys)} of ${total} keys`);
-    });
-    say(`Reverted ${count(written, "key")}.`);
+    await withProgress("reverting", (report) =>
+      orAborted(
+        writes.run(client, guards, signal, () => report(`${writes.written} of ${total} keys`)),
+        interrupted.signal,
+      ),
+    );
+    say(`Reverted ${count(writes.written, "key")}.`);
     return true;
   } catch (error) {
-    process.exitCode = reportPartialFailure(error, state(error instanceof SynodError && !error.kind.outcomeUnknown));
+    if (interrupted.signal.aborted)
+      await new Promise((resolve) => process.stderr.write(`\n${state(false)}\n`, resolve));
+    else
+      process.exitCode = reportPartialFailure(error, state(error instanceof SynodError && !error.kind.outcomeUnknown));
+    await writes.forgetUnreached();
     return false;
+  } finally {
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    if (interrupted.signal.aborted) process.kill(process.pid, interrupted.signal.reason);
   }
 }

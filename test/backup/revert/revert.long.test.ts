@@ -101,9 +101,9 @@ it("leaves locks, scheduled jobs and leased keys alone, in both directions", asy
   for (const key of [`etcd-lock/${lease}`, "leased-later"]) await client.put(key, "2", { lease });
   const [held, revision] = [await entries(), await now()];
   expect(held.map(({ key }) => key)).toContain("nightly.last-tick~synod");
-  expect(await person.run(`synod kv revert "" --all-keys --yes --revision ${empty}`)).toContain(
-    `It skips ${held.length} keys`,
-  );
+  const output = await person.run(`synod kv revert "" --all-keys --yes --revision ${empty} --limit 100`);
+  expect(output).toContain(`It skips ${held.length} keys`);
+  expect(output).toContain('! "leased-later"  "2" -> "1"');
   expect(await entries()).toEqual(held);
 
   await client.delete({ allKeys: true }, { ownKeys: true });
@@ -128,6 +128,31 @@ it.each([
   expect((await client.get(key))?.value).toBe(verb === "deleted" ? undefined : "theirs");
   expect(await person.run(`${line} --yes`)).toContain("Reverted 50 keys.");
   expect(await pairs()).toEqual(before);
+});
+
+it("undoes only the keys that a stopped revert has written", async () => {
+  const person = somebody();
+  await fill(150);
+  const line = `synod kv revert p/ --revision ${await now()}`;
+  await client.delete({ prefix: "p/" });
+  await client.put("p/new", "the revert deletes this first");
+  const output = await person.answer(line, () => client.put("p/10149", "theirs"), 21);
+  expect(await person.run(`${undoLines(output)[0]} --yes`)).toContain("Reverted 101 keys.");
+  expect((await entries()).map(({ key }) => key)).toEqual(["p/10149", "p/new"]);
+});
+
+it("undoes no key that an interrupted revert has not reached", async () => {
+  const person = somebody();
+  await fill(20_000);
+  const line = `synod kv revert p/ --yes --revision ${await now()}`;
+  const { revision } = await client.delete({ prefix: "p/" });
+  const first = person.start(line);
+  for await (const _ of client.watch("p/", { from: revision + 1 })) break;
+  first.child.kill("SIGINT");
+  expect(await first.ended).toBe("SIGINT");
+  await client.put("p/29999", "theirs");
+  await person.run(`${undoLines(first.output)[0]}`);
+  expect((await entries()).map(({ key }) => key)).toEqual(["p/29999"]);
 });
 
 it.each(["SIGINT", "SIGKILL"] as const)("can be repeated and undone after %s", async (signal) => {
