@@ -13,6 +13,7 @@ import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./s
 import { requireNoTerminal, writeOrFail } from "./output.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
+import { withUnfinishedNote } from "../backup/restore/empty-directory.ts";
 import { installRules, type NewMember, restoreMember } from "../backup/restore/restore-member.ts";
 import { chooseInArchive, listArchive } from "./backup-list.ts";
 import { type PointFlags, pointOf } from "../backup/restore/point-flags.ts";
@@ -184,7 +185,8 @@ async function check(file: string, flags: ScratchFlags & PointFlags): Promise<vo
 
 async function restore(file: string, member: RestoreFlags): Promise<void> {
   const keepRules = (rules: readonly unknown[]) => installRules(member.keyDir, rules).then(narrator.say);
-  const restored = await restoreMember(file, { ...member, point: member, keepRules }, narrator);
+  const options = { ...member, point: member, keepRules };
+  const restored = await withUnfinishedNote(member.data, () => restoreMember(file, options, narrator));
   if (restored === null) return void process.stdout.write(nextSteps(member));
   const { facts, state, made, timeline } = restored;
   if (timeline !== undefined && member.peers !== undefined && member.revision === undefined)

@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import { withUnfinishedNote } from "../backup/restore/empty-directory.ts";
 import { badRequest } from "../base/input/checks.ts";
 import type { ImportFlags } from "../etcd/snapshot/import-snapshot.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
@@ -34,6 +35,6 @@ export function importCommand(): Command {
 
 async function importEtcd(flags: ImportFlags): Promise<void> {
   const { importSnapshot } = await import("../etcd/snapshot/import-snapshot.ts");
-  await importSnapshot(flags, narrator);
+  await withUnfinishedNote(flags.data, () => importSnapshot(flags, narrator));
   process.stdout.write(nextSteps(flags, " --etcd-listen HOST:PORT"));
 }

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isCorruption } from "../../engine/storage/errors.ts";
 import {
@@ -9,6 +10,7 @@ import {
   WAL_DIRECTORY,
   NO_ETCD_FILE,
   RECOVERED_DIRECTORY,
+  RESTORE_FILE,
   SNAPSHOT_DIRECTORY,
   SWAP_FILE,
   CLUSTER_ID_MISMATCH_FILE,
@@ -16,8 +18,11 @@ import {
 import { isResetPending } from "../../engine/storage/directory/directory-swap.ts";
 import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
 import { readProgress } from "../../engine/storage/directory/progress-file.ts";
+import { saveNote, UNFINISHED } from "../../engine/storage/directory/restore-note.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { readWal } from "../../engine/storage/recovery/recover-wal.ts";
+import { writing } from "../files/local-files.ts";
 
 /** The remains of an interrupted restore, and the directory that every new file system starts with. */
 const IGNORED: readonly string[] = [RECOVERED_DIRECTORY, "lost+found"];
@@ -46,6 +51,24 @@ export async function requireEmptyDirectory(fileSystem: FileSystem, directory: s
 export async function requireFreeDirectory(fileSystem: FileSystem, directory: string): Promise<void> {
   await requireEmptyDirectory(fileSystem, directory);
   if ((await fileSystem.list(directory)).includes(LOCK_FILE)) await locked(fileSystem, directory, async () => {});
+}
+
+/**
+ * Runs a restore or an import into a free directory. If that fails or is killed, a note stays behind, so that no member
+ * mistakes the directory for a new one and bootstraps an empty cluster.
+ */
+export async function withUnfinishedNote<T>(data: string, restore: () => Promise<T>): Promise<T> {
+  const [fileSystem, directory] = [new NodeFileSystem(), resolve(data)];
+  await writing(data, async () => {
+    await fileSystem.makeDirectory(directory);
+    await requireFreeDirectory(fileSystem, directory);
+    if (!(await fileSystem.list(directory)).includes(RESTORE_FILE)) await saveNote(fileSystem, directory, UNFINISHED);
+  });
+  return restore().catch((error: unknown) => {
+    if (!(error instanceof SynodError)) throw error;
+    const advice = `A member in ${data} waits for a restore that succeeds. To start empty, delete ${join(data, RESTORE_FILE)}.`;
+    throw new SynodError(error.code, `${error.message}\n${advice}`, error.details);
+  });
 }
 
 async function listFiles(fileSystem: FileSystem, directory: string): Promise<string[]> {

@@ -1,3 +1,4 @@
+import { UNFINISHED } from "../storage/directory/restore-note.ts";
 import type { ConfiguredMember, Status } from "../cluster/types.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
@@ -80,6 +81,8 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
   const list = formatPeers(peers);
   const objections = answers.flatMap(({ name, report: { fence, bootstrap, restoring } }) => {
     if (fence !== null) return `${name} is fenced, and may hold data.`;
+    if (restoring === UNFINISHED.source)
+      return `The restore or import on ${name} has not finished. Run it again. To start empty, empty that directory.`;
     if (restoring !== undefined)
       return `${name} expects a restored cluster. Run the restore on the member whose name sorts first.`;
     if (bootstrap === undefined) return `${name} runs without --peers.`;

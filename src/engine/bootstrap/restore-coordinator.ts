@@ -1,5 +1,5 @@
 import type { Members, Status } from "../cluster/types.ts";
-import type { RestoreNote } from "../storage/directory/restore-note.ts";
+import { type RestoreNote, UNFINISHED } from "../storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { explainOpenMembers } from "../cluster/open-members.ts";
 import { isInMismatchWindow } from "./former-peers.ts";
@@ -195,7 +195,7 @@ export class RestoreCoordinator {
     if (report.cluster === record.cluster) return null;
     if (report.cluster !== null)
       return `${name} belongs to another cluster, ${report.cluster}. Empty the directories of the cluster that you give up.`;
-    if ((report.restoring ?? note.source) !== note.source)
+    if (![undefined, UNFINISHED.source, note.source].includes(report.restoring))
       return `${name} expects another backup, revision or list of peers. Restore the same one everywhere, from an archive with --revision.`;
     return null;
   }

@@ -72,6 +72,33 @@ it("a restore makes one cluster, in any order, repeated, and never from two back
   await members.holds("a", `b belongs to another cluster, ${cluster}`);
 }, 240_000);
 
+it.each([
+  ["restore", ["backup", "restore", "missing.backup"]],
+  ["import", ["import", "--from-etcd", "missing.db"]],
+])(
+  "members form no empty cluster after a failed %s, and a repeat on the first one suffices",
+  async (_, command) => {
+    const members = await site();
+    for (const name of ["a", "b", "c"]) {
+      const failed = await synod([
+        ...command,
+        `--data=${members.path(name)}`,
+        `--name=${name}`,
+        `--peers=${members.list()}`,
+      ]);
+      expect(failed).toEqual({ code: 1, output: expect.stringContaining("To start empty, delete") });
+    }
+    await members.start();
+    await members.waits("b", "The restore or import on a has not finished.");
+    await members.kill(["a"]);
+    expect(await members.restore("a")).toMatchObject({ code: 0 });
+    await members.start(["a"]);
+    await members.formed();
+    expect((await get(members.url("c"), "treasure")).body).toBe("gold");
+  },
+  240_000,
+);
+
 it("a restored member does not serve while the listed members keep the backup's cluster alive", async () => {
   const members = await site();
   await members.start();

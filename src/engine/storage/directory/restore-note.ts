@@ -15,6 +15,9 @@ export interface RestoreNote {
   readonly releasedAtMs?: number;
 }
 
+/** The note from the start of a restore or an import, until it has read its backup. */
+export const UNFINISHED: RestoreNote = { source: "0".repeat(32), peers: [] };
+
 const peers = listOf(object<RestoreNote["peers"][number]>({ name: text, address: text }, ["name", "address"]));
 const checkNote = object<RestoreNote>({ source: readId, peers, releasedAtMs: integer }, ["source", "peers"]);
 
