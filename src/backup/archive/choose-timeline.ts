@@ -12,6 +12,11 @@ import { loggedAt, readSegment } from "./log-segment.ts";
  */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
 
+/** The name of the empty file that voids what a restore has recorded, because the older cluster still served. */
+function outlivedName({ successor, other }: Succession): string {
+  return `${other}-outlived-${successor}.alive`;
+}
+
 export const CHOOSE_ONE = "Choose one with --cluster";
 
 /** A record that one timeline succeeds another. It holds until the other changes a key beyond `revision`. */
@@ -78,7 +83,8 @@ function validRecords({ timelines, names }: Catalog): Succession[] {
     ends.has(successor) &&
     (ends.get(other) ?? Infinity) <= revision &&
     !choices.some((later) => later.successor === other && later.other === successor && later.number >= number);
-  return [...choices, ...timelines.flatMap((timeline) => recordsInOrigin(timeline, timelines))].filter(holds);
+  const restores = timelines.flatMap((timeline) => recordsInOrigin(timeline, timelines));
+  return [...choices, ...restores.filter((record) => !names.includes(outlivedName(record)))].filter(holds);
 }
 
 function choicesIn(names: readonly string[]): Succession[] {
@@ -131,6 +137,20 @@ export async function recordChoice({ store, timelines, names }: Catalog, chosen:
     await store.put(`${number}-${idOf(chosen)}-replaces-${idOf(other)}-${other.end.revision}.choice`, new Uint8Array());
   for (const name of names) if (CHOICE.test(name)) await store.remove(name);
   return others;
+}
+
+/**
+ * Voids the records of restores that succeed `own`, if `probe` shows that its cluster still serves. Such a restore may
+ * be a drill, so a person must choose.
+ */
+export async function recordOutlived(catalog: Catalog, own: Timeline, probe: () => Promise<unknown>): Promise<void> {
+  const against = validRecords(catalog).filter(({ other }) => other === idOf(own));
+  if (against.length === 0 || against.some(({ number }) => number > 0)) return;
+  const serves = await probe().then(
+    () => true,
+    () => false,
+  );
+  if (serves) for (const name of new Set(against.map(outlivedName))) await catalog.store.put(name, new Uint8Array());
 }
 
 /** The timeline that `id` names, or else the only candidate. Throws `SYNOD_ERR_NO_RESTORE_POINT`. */

@@ -50,6 +50,8 @@ export class Scrubber {
   #lastName = "";
   /** The name of the file at which the last step failed. */
   #stuckAt = "";
+  /** The name of the last full backup that `unreadableAmong` found intact. */
+  #readBack = "";
   #notBeforeMs = -Infinity;
   /** The last file that the scrubber could not read, among those that the newest state does not need. */
   #unreadable: { readonly name: string; readonly message: string } | null = null;
@@ -59,11 +61,20 @@ export class Scrubber {
     return this.#unreadable === null ? [] : [this.#unreadable.message];
   }
 
-  /** Reads `suspect`, or else the needed file at which the scrubber is stuck. Returns the error if it is unreadable. */
-  async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[], suspect?: ArchiveFile): Promise<unknown> {
-    const file = suspect ?? neededFiles(files).find(({ name }) => name === this.#stuckAt);
+  /**
+   * Reads a timeline's newest full backup until that has once succeeded, and then the needed file at which the scrubber
+   * is stuck. Returns the error if the file is unreadable, or if it is a backup that was never intact.
+   */
+  async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[]): Promise<unknown> {
+    const newest = files.findLast(isBackup);
+    const isNew = newest !== undefined && newest.name !== this.#readBack;
+    const file = isNew ? newest : neededFiles(files).find(({ name }) => name === this.#stuckAt);
     const outcome = file && (await isIntact(store, file).catch((error: unknown) => error));
-    return isUnreadable(outcome) ? outcome : undefined;
+    if (!isNew || isUnreadable(outcome)) return isUnreadable(outcome) ? outcome : undefined;
+    if (outcome === false) return new SynodError("SYNOD_ERR_BAD_BACKUP", `${store.locate(newest.name)} is corrupt.`);
+    if (outcome !== true) throw outcome;
+    this.#readBack = newest.name;
+    return undefined;
   }
 
   /**

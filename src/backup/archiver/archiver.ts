@@ -15,7 +15,7 @@ import {
   relisting,
   unreadableIn,
 } from "../archive/catalog.ts";
-import { standingOf } from "../archive/choose-timeline.ts";
+import { recordOutlived, standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/corruption.ts";
 import { mergeSegments } from "../archive/merge-segments.ts";
 import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
@@ -256,9 +256,7 @@ export class Archiver {
     await this.#leaveIfForked(writer, own?.end);
     const newest = own?.files.findLast(isBackup);
     const isFirstFailure = this.#unreadableFrom === undefined;
-    // A new full backup ends the fault only if all of it is readable. The listing has read just its header.
-    const replacement = isFirstFailure || newest?.name === this.#unreadableFrom ? undefined : newest;
-    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, own?.files ?? [], replacement));
+    const unreadable = own?.unreadable ?? (await this.#scrubber.unreadableAmong(store, own?.files ?? []));
     this.#unreadableFrom = unreadable === undefined ? undefined : (this.#unreadableFrom ?? newest?.name ?? "");
     if (unreadable !== undefined) {
       if (isFirstFailure) throw unreadable;
@@ -278,6 +276,7 @@ export class Archiver {
     );
     if (backup !== null && writer.backup === null)
       say("The archive has lost files, so its end needs a new full backup.");
+    if (own !== undefined) await recordOutlived(catalog, own, () => this.#leaderMs(writer));
     const verdict = judge(catalog, own, this.#scrubber.warnings, this.#options);
     const { choose, warning } = this.#inspection?.verdict ?? {};
     if (verdict.choose && verdict.choose !== choose) say(chooseAdvice(verdict.choose));
@@ -291,11 +290,11 @@ export class Archiver {
    * Prunes, scrubs and merges, once after each inspection. Pruning comes first, because the others may need free space.
    */
   async tidy(): Promise<void> {
-    const { store, members, name, hasDefaultRetention, say, clock } = this.#options;
+    const { store, hasDefaultRetention, say, clock } = this.#options;
     const inspection = this.#untidy;
     if (inspection?.writer !== this.#writer) return;
     const { writer } = inspection;
-    const leaderMs = async () => (await members.report(writer.cluster, { name, askTime: true })).leaderMs;
+    const leaderMs = (): Promise<number> => this.#leaderMs(writer);
     await relisting(inspection.catalog, async (catalog) => {
       const own = timelineOf(catalog, writer);
       if (own === undefined) return;
@@ -308,6 +307,12 @@ export class Archiver {
         .finally(() => mergeSegments(store, own));
     });
     if (inspection === this.#untidy) this.#untidy = null;
+  }
+
+  /** Asks the cluster for its time. That takes a write, so it fails without a quorum. */
+  async #leaderMs({ cluster }: TimelineWriter): Promise<number> {
+    const { members, name } = this.#options;
+    return (await members.report(cluster, { name, askTime: true })).leaderMs;
   }
 
   /** Tells the cluster how far the archive reaches, and what is wrong with it. */

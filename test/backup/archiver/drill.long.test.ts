@@ -18,6 +18,7 @@ it("shows a drill that archives beside production, refuses to guess, and obeys t
       await end(drill);
     });
     await site.until(({ choose }) => choose);
+    expect((await synod(["backup", "check", site.archive])).output).toMatch(/^SYNOD_ERR_NO_RESTORE_POINT.*--cluster/);
     await site.roundTrip(cluster ?? "");
     expect((await synod(["backup", "check", site.archive])).output).toMatch(
       new RegExp(`^SYNOD_ERR_NO_RESTORE_POINT.* ${cluster} .last write: revision 3 at `),

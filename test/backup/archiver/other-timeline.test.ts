@@ -1,10 +1,47 @@
 // The address of a cluster may lead to another cluster, or to a fork, between any two calls of an archiver.
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { candidatesOf, chooseTimeline, recordChoice } from "../../../src/backup/archive/choose-timeline.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { put } from "../../store/helpers.ts";
 import type { ModelCluster } from "../lifetime/cluster.ts";
 import { Site } from "./site.ts";
 
 const OTHER_CLUSTER = { code: "SYNOD_ERR_OTHER_CLUSTER" };
+
+describe("a cluster that a restored one succeeds in its archive", () => {
+  async function succeeded() {
+    const site = new Site();
+    const archiver = await site.archive();
+    const { cluster } = site.own.record;
+    const { slot, revision } = site.own.state;
+    const restored = site.successor();
+    Object.assign(restored.record.origin, { how: "restored", revision, ancestors: [{ cluster, slot, revision }] });
+    await site.archive(restored);
+    site.clock.advance(60_000);
+    const candidates = async () => candidatesOf(await readCatalog(site.store)).map(({ id }) => id[0]);
+    expect(await candidates()).toEqual(["b"]);
+    return { site, archiver, candidates };
+  }
+
+  it("is a candidate again if it still serves, until a person chooses", async () => {
+    const { site, archiver, candidates } = await succeeded();
+    await archiver.save();
+    expect(await candidates()).toEqual(["a", "b"]);
+    const catalog = await readCatalog(site.store);
+    await recordChoice(catalog, await chooseTimeline(catalog, "b".repeat(32)));
+    site.clock.advance(60_000);
+    await archiver.save();
+    expect(await candidates()).toEqual(["b"]);
+  });
+
+  it("stays succeeded if only its archiver still runs", async () => {
+    const { site, archiver, candidates } = await succeeded();
+    vi.spyOn(site.own.service, "report").mockRejectedValue(new SynodError("SYNOD_ERR_NO_LEADER"));
+    await archiver.save();
+    expect(await candidates()).toEqual(["b"]);
+  });
+});
 
 describe("a full backup", () => {
   it.each<[string, (site: Site) => ModelCluster[]]>([

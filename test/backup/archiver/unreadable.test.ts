@@ -8,6 +8,13 @@ import { put } from "../../store/helpers.ts";
 import { HOUR_MS, namesIn } from "../archive/archived-cluster.ts";
 import { Site } from "./site.ts";
 
+function flipLastBit(path: string): void {
+  writeFileSync(
+    path,
+    readFileSync(path).map((byte, at, all) => (at === all.length - 1 ? byte ^ 1 : byte)),
+  );
+}
+
 /** An archive with one full backup and one log segment. */
 async function archived() {
   const site = new Site();
@@ -75,10 +82,7 @@ it("only warns of an older unreadable file, and still finds corruption in the ne
   expect(await work()).toBe(0);
   expect(site.own.service.status().archive).toMatchObject({ warning: expect.stringContaining(broken) });
 
-  writeFileSync(
-    newest,
-    readFileSync(newest).map((byte, at, all) => (at === all.length - 1 ? byte ^ 1 : byte)),
-  );
+  flipLastBit(newest);
   await work();
   expect(await site.backups()).toHaveLength(3);
   expect((await readArchive(site.store, {})).state.revision).toBe(4);
@@ -109,6 +113,34 @@ it("takes another backup if the new one was readable, and later is not", async (
     expect([await work(), (await site.backups()).length]).toEqual([0, backups]);
   }
 });
+
+it.each(["is unreadable", "is corrupt"])(
+  "counts no write as archived if each full backup %s at once",
+  async (fault) => {
+    const site = new Site();
+    const [add, read] = [site.store.add.bind(site.store), site.store.read.bind(site.store)];
+    const error = Object.assign(new Error("i/o error"), { code: "EIO" });
+    if (fault === "is unreadable")
+      vi.spyOn(site.store, "read").mockImplementation((name, consume) =>
+        name.endsWith(".backup") && consume !== readFactsOnly
+          ? reading(name, () => Promise.reject(error))
+          : read(name, consume),
+      );
+    else
+      vi.spyOn(site.store, "add").mockImplementation((name, staged) => {
+        flipLastBit(staged);
+        return add(name, staged);
+      });
+    const archiver = site.archiver();
+    for (let round = 0; round < 6; round++) {
+      site.clock.advance(HOUR_MS / 60);
+      for (const task of ["copy", "save", "report", "tidy"] as const) await archiver[task]().catch(() => {});
+      expect(site.own.service.status().archive?.revision ?? null).toBeNull();
+    }
+    await expect(archiver.save()).rejects.toThrow(".backup");
+    expect(await site.backups()).toHaveLength(2);
+  },
+);
 
 it("takes no new backup because a single read has failed", async () => {
   const { site, failReads, work } = await archived();

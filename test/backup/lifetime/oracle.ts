@@ -45,6 +45,8 @@ export class Oracle {
   readonly #random: SeededRandom;
   /** The timeline that a person chose last. That ends when another one appears or changes a key. */
   chosen: string | undefined;
+  /** Whether a restore made that choice. It then also ends when an older cluster shows that it still serves. */
+  isChosenByRestore = false;
 
   constructor(store: GatedDirectory, truth: Truth, random: SeededRandom) {
     this.store = store;

@@ -276,6 +276,7 @@ async function runChoose(world: World, archive: Archive, id: string, operations 
   line.shown.push(...oracle.ends);
   for (const other of oracle.lines.values()) other.replacedBy.add(timeline.cluster);
   oracle.chosen = operations === Infinity ? line.id : undefined;
+  oracle.isChosenByRestore = false;
   const person: Pick<Process, "name" | "outage"> = { name: "a person", outage: null };
   world.interleaver.start(person, "choose", () =>
     orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, timeline)),
@@ -338,7 +339,7 @@ async function restored(
   const cluster = await begun(world, found.moment, (member) => restoreBackup({ ...member, backup }));
   const id = cluster.record.cluster;
   world.truth.shown.set(id, oracle.ends);
-  oracle.chosen = `${id}.1`;
+  [oracle.chosen, oracle.isChosenByRestore] = [`${id}.1`, true];
   for (const archive of world.archives)
     for (const line of archive.oracle.lines.values()) if (line.end.cluster === replaces) line.replacedBy.add(id);
   return cluster;

@@ -131,6 +131,7 @@ export class World {
         const { id, isMixed } = oracle.stored(parsed);
         assert(!isMixed || this.mayMix.has(parsed.cluster), `Two timelines have met in ${id}.`);
       }
+      if (file.endsWith(".alive") && oracle.isChosenByRestore) oracle.chosen = undefined;
       for (const line of oracle.lines.values()) if (file.includes(line.id)) touched.add(line);
       if (this.random.chance(0.3)) await this.#turn(user, "answer");
       return result;
