@@ -33,12 +33,11 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
   const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
   await using client = connectRaw(flags.endpoint);
   const line = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
-  // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
-  const table = line ? undefined : (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES"]);
+  const show = line ? (items: readonly RangeItem[]): string => items.map(line).join("") : await tableOfKeys();
   let hasMore = false;
   for await (const { items, more } of pagesOf(client, range, (query) => client.read(query, optionsOf(flags)), limit)) {
     hasMore = more;
-    if (!(await writeOutput(table?.(items.map(rowOf)) ?? items.map(line ?? lineOf).join("")))) return;
+    if (!(await writeOutput(show(items)))) return;
   }
   if (hasMore) process.stderr.write("There are more keys. Raise --limit to see them.\n");
 }
@@ -49,6 +48,12 @@ function rowOf({ key, modRevision, version, value }: RangeItem): string[] {
 
 function optionsOf({ local }: ReadFlags): ReadOptions {
   return { consistency: local ? "local" : "linearizable" };
+}
+
+async function tableOfKeys(): Promise<(items: readonly RangeItem[]) => string> {
+  // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
+  const table = (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES"]);
+  return (items) => table(items.map(rowOf));
 }
 
 /** A key and its value, with a tab between them. Both are escaped, so each key takes one line. */

@@ -5,7 +5,12 @@ import type { RangeQuery, RangeResult } from "../../store/records.ts";
 import { finish } from "../../store/steps.ts";
 import { addRecords, lacksRecords } from "../../store/transactions/missing-records.ts";
 import type { HistoryReader } from "../../store/transactions/step-records.ts";
-import type { Operation, Transaction, TransactionResult as RawResult } from "../../store/transactions/transaction.ts";
+import {
+  type Operation,
+  stepAt,
+  type Transaction,
+  type TransactionResult as RawResult,
+} from "../../store/transactions/transaction.ts";
 import { leaseId } from "../option-checks.ts";
 import type { CallOptions, WriteOptions } from "../options.ts";
 import type { RawClient } from "../raw-client.ts";
@@ -93,10 +98,10 @@ function historyOf(raw: RawClient, options: CallOptions): HistoryReader {
 
 type StepOf<Type> = Extract<Operation, { type: Type }>;
 
-function resultOf<V>(view: View<V>, { success, failure }: Transaction, raw: RawResult): TransactionResult<V> {
+function resultOf<V>(view: View<V>, transaction: Transaction, raw: RawResult): TransactionResult<V> {
   const { revision, succeeded } = raw;
   const results = raw.results.map((result, index): StepResult<V> => {
-    const step = (succeeded ? success : failure)[index];
+    const step = stepAt(transaction, raw, index);
     switch (result.type) {
       case "put":
         return { ...result, previous: result.previous && entryOf(view, (step as StepOf<"put">).key, result.previous) };

@@ -6,10 +6,15 @@ import { EtcdError, hasCode } from "../errors.ts";
 import { LongResponse, MAX_RESPONSE_BYTES } from "../method.ts";
 import type { RangeRequest } from "../proto/kv.ts";
 import { encode, messageType } from "../proto/schema.ts";
-import { type Chunk, type Cursor, FIRST_CHUNK_ITEMS, readChunk } from "../../server/service/range-chunks.ts";
+import {
+  type Chunk,
+  type Cursor,
+  FIRST_CHUNK_ITEMS,
+  readChunk,
+  readWholeRange,
+} from "../../server/service/range-chunks.ts";
 import { type RangeOperation, toRange } from "./requests.ts";
 import { asField, encodeRecords, RANGE_RESPONSE, responseOfAnySize } from "./responses.ts";
-import { readWholeRange } from "./whole-range.ts";
 
 const STREAM_RESPONSE = messageType("RangeStreamResponse");
 const REVISION_FILTERS = [

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { reserveItems } from "../../server/service/range-chunks.ts";
+import { readWholeRange, reserveItems } from "../../server/service/range-chunks.ts";
 import { rangeAfter } from "../../store/key-range.ts";
 import { isCutShort } from "../../store/read-range.ts";
 import type { RangeItem } from "../../store/records.ts";
@@ -9,7 +9,6 @@ import { hasCode } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
 import { transact } from "./transact.ts";
-import { readWholeRange } from "./whole-range.ts";
 
 interface ReadOnly extends Transaction {
   readonly success: readonly RangeOperation[];
@@ -52,8 +51,8 @@ async function runAt(context: CallContext, transaction: ReadOnly, revision: numb
     if (operation.revision > revision) throw new SynodError("SYNOD_ERR_FUTURE_REVISION");
     const query = { ...operation, revision: operation.revision || revision };
     const first = await context.read(query, "local");
-    if (operations.length > 1) reserveItems(context, first.items);
-    const whole = isCutShort(query, first) ? await readWholeRange(context, query, first.items) : first;
+    const whole = isCutShort(query, first) ? await readWholeRange(context, query) : first;
+    if (whole === first && operations.length > 1) reserveItems(context, first.items);
     results.push({ ...first, ...whole, revision });
   }
   return { succeeded, revision, results };

@@ -4,6 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { type TaskQueue, taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { type Route, route, RAW_BYTES } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
+import { written } from "./written.ts";
 
 /** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */
 const CHUNK_MS = 15_000;
@@ -88,20 +89,4 @@ export class BackupStream {
       clearTimeout(chunk);
     }
   }
-}
-
-/**
- * Resolves once the operating system has accepted the bytes, so the buffer can be reused. Resolves with false if they
- * cannot be written.
- */
-export function written(response: ServerResponse, bytes: Uint8Array): Promise<boolean> {
-  if (response.destroyed) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    const closed = (): void => resolve(false);
-    response.once("close", closed);
-    response.write(bytes, (error) => {
-      response.off("close", closed);
-      resolve(error === null || error === undefined);
-    });
-  });
 }

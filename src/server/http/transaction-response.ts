@@ -21,7 +21,6 @@ import {
   type Transaction,
 } from "../../store/transactions/transaction.ts";
 import { type ChunkContext, memberHistory } from "../service/range-chunks.ts";
-import { written } from "./backup-stream.ts";
 import {
   type Cursors,
   cursorsIn,
@@ -30,6 +29,7 @@ import {
   resultDocument,
   transactionDocument,
 } from "./record-documents.ts";
+import { written } from "./written.ts";
 
 /** Returns the JSON of a transaction's result. If that lacks records, it streams the whole result instead. */
 export function respondToTransaction(
@@ -50,7 +50,7 @@ async function stream(reply: FastifyReply, transaction: Transaction, bare: Outco
   const headers = { ...reply.getHeaders(), "content-type": "application/json; charset=utf-8" } as OutgoingHttpHeaders;
   const start = (): FastifyReply["raw"] => (reply.sent ? reply.raw : reply.hijack().raw.writeHead(200, headers));
   try {
-    const records = await findRecords(memberHistory(context), transaction, { ...bare, repeated: true });
+    const records = await findRecords(memberHistory(context), transaction, bare, true);
     // Send text only together with records, so that an error of the first read still gets its own status.
     const unsent: string[] = [];
     for await (const piece of jsonOf(transaction, bare, records, cursors)) {

@@ -4,7 +4,12 @@ import { scheduler } from "../../net/scheduler/scheduler.ts";
 import { keyAfter } from "../../store/key-range.ts";
 import { cut, sizeOf } from "../../store/read-range.ts";
 import type { RangeItem, RangeQuery, RangeResult } from "../../store/records.ts";
-import type { Convert, HistoryReader, RecordChunk } from "../../store/transactions/step-records.ts";
+import {
+  type Convert,
+  type HistoryReader,
+  type RecordChunk,
+  StepRecords,
+} from "../../store/transactions/step-records.ts";
 import { ITEM_OBJECT_BYTES } from "../http/query-bounds.ts";
 
 /** The records in a range's first chunk. Their size is still unknown, so chunks start small, as in etcd. */
@@ -57,6 +62,15 @@ export function memberHistory(context: ChunkContext): HistoryReader {
       }
     },
   };
+}
+
+/** Reads all records that `query` asks for into memory. Its revision must not be 0. */
+export async function readWholeRange(
+  context: ChunkContext,
+  query: RangeQuery,
+): Promise<Pick<RangeResult, "items" | "more">> {
+  const records = new StepRecords(memberHistory(context), query, async () => [query]);
+  return { items: await records.collect(), more: records.more };
 }
 
 /** Checks the caller's permissions again. Fails if the revision has been compacted since the previous chunk. */

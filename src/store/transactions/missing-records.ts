@@ -31,14 +31,15 @@ interface Write {
 }
 
 export function lacksRecords(transaction: Transaction, outcome: Outcome): boolean {
-  return stepsOf(transaction, outcome).some((step) => missingQuery(step, outcome) !== null);
+  return stepsOf(transaction, outcome).some((step) => missingQuery(step, outcome.repeated) !== null);
 }
 
-/** For each step that lacks records, maps its result to a reader of all its records. */
+/** For each step that lacks records, maps its result to a reader of all its records. `isBare`: it has none at all. */
 export async function findRecords(
   history: HistoryReader,
   transaction: Transaction,
   outcome: Outcome,
+  isBare = outcome.repeated,
 ): Promise<ReadonlyMap<OperationResult, StepRecords>> {
   const steps = stepsOf(transaction, outcome);
   const spans = await history.compute(spansOf(steps.map(rangeOf)));
@@ -61,7 +62,7 @@ export async function findRecords(
   };
   const records = new Map<OperationResult, StepRecords>();
   for (const [index, step] of steps.entries()) {
-    const query = missingQuery(step, outcome);
+    const query = missingQuery(step, isBare);
     if (query !== null) records.set(step.result, new StepRecords(history, query, () => partsOf(query, index)));
   }
   return records;
@@ -104,13 +105,13 @@ function hasWritten({ result }: Step): boolean {
 }
 
 /** The query for all records of a step; null if its result has them. */
-function missingQuery(step: Step, { repeated }: Outcome): RangeQuery | null {
+function missingQuery(step: Step, isBare: boolean): RangeQuery | null {
   const { operation, result } = step;
   if (operation.type === "range") {
     if (result.type !== "range" || operation.only === "count" || result.count === 0) return null;
-    return repeated || isCutShort(operation, result) ? operation : null;
+    return isBare || isCutShort(operation, result) ? operation : null;
   }
-  const isMissing = result.type === "delete" ? result.previous.length < result.deleted : repeated;
+  const isMissing = result.type === "delete" ? result.previous.length < result.deleted : isBare;
   return operation.returnPrevious && isMissing ? { ...rangeOf(step), revision: 0, limit: 0 } : null;
 }
 
