@@ -2,6 +2,7 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { LIMITS } from "../base/limits.ts";
 import type { Query } from "../store/queries.ts";
+import type { Waiter } from "../store/watch-types.ts";
 import { readQuery, writeQuery } from "./query-codec.ts";
 import type { Consistency } from "./types.ts";
 import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-messages.ts";
@@ -15,6 +16,7 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  *       write   command bytes, as src/store/commands.ts encodes them
  *       read    local u8, query as in query-codec.ts
  *       status  nothing
+ *       wait    key bytes, token u53, atOnce u8; begins a watch for the turn of a lock's waiter, see `Waiter`
  *
  * watch-messages.ts describes watches, and replies.ts the replies. An error with id 0 concerns the whole connection,
  * which then closes:
@@ -31,6 +33,9 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  */
 
 export const CLIENT_PATH = "/v1/client";
+
+/** In the response to a handshake, says that the member knows the request `wait`. Members of 0.1.0 do not. */
+export const WAITS_HEADER = "synod-waits";
 
 /** Size limit for a message to a member. */
 export const MAX_MESSAGE_BYTES = LIMITS.messageBytes.value;
@@ -55,6 +60,7 @@ export type Request =
   | { readonly op: "read"; readonly id: number; readonly consistency: Consistency; readonly query: Query }
   | { readonly op: "status"; readonly id: number }
   | { readonly op: "watch"; readonly id: number; readonly watch: WatchOptions }
+  | ({ readonly op: "wait"; readonly id: number } & Omit<Waiter, "contenders">)
   | { readonly op: "unwatch"; readonly id: number };
 
 const WRITE = 1;
@@ -62,6 +68,7 @@ const STATUS = 4;
 const READ = 5;
 const WATCH = 6;
 const UNWATCH = 7;
+const WAIT = 8;
 
 export function writeWriteRequest(writer: ByteWriter, id: number, command: Uint8Array): void {
   writer.u8(WRITE).u32(id).bytes(command);
@@ -82,7 +89,9 @@ export function writeStatusRequest(writer: ByteWriter, id: number): void {
 }
 
 export function writeWatchRequest(writer: ByteWriter, id: number, options: WatchOptions): void {
-  writeWatchOptions(writer.u8(WATCH).u32(id), options);
+  const { waiter } = options;
+  if (waiter === undefined) writeWatchOptions(writer.u8(WATCH).u32(id), options);
+  else writer.u8(WAIT).u32(id).bytes(waiter.key).u53(waiter.token).u8(Number(waiter.atOnce));
 }
 
 /** `id` is the id of the watch to end. */
@@ -104,6 +113,8 @@ export function readRequest(reader: ByteReader): Request {
       return { op: "status", id };
     case WATCH:
       return { op: "watch", id, watch: readWatchOptions(reader) };
+    case WAIT:
+      return { op: "wait", id, key: reader.bytes(), token: reader.u53(), atOnce: reader.boolean() };
     case UNWATCH:
       return { op: "unwatch", id };
     default:

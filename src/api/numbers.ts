@@ -1,6 +1,6 @@
 import { atLimit } from "../base/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { described, integer, matching } from "../base/input/checks.ts";
+import { described, integer, integerFrom, matching } from "../base/input/checks.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import type { LeaseId } from "./types.ts";
 
@@ -10,6 +10,9 @@ export const leaseId = matching<LeaseId>(
   "the id of a lease: a 64-bit bigint, as grantLease returns it",
   (id) => typeof id === "bigint" && BigInt.asIntN(64, id) === id,
 );
+
+/** How many may hold a semaphore at once. It is bounded because a call that does not wait reads that many keys. */
+export const holderLimit = integerFrom(1, 1_000);
 
 /** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
 export const ttl = described({ type: "integer", minimum: MIN_TTL_MS, maximum: MAX_TTL_MS }, (value, path) => {

@@ -2,7 +2,7 @@ import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { readRecord, writeRecord } from "../store/record-codec.ts";
 import type { Change } from "../store/records.ts";
-import type { ChangeBatch, HistoryPosition, WatchQuery } from "../store/watch-types.ts";
+import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-types.ts";
 
 /*
  * The messages for watches. One connection can have many. The client begins a watch with a request, whose id
@@ -39,8 +39,7 @@ const HAS_PREVIOUS = 2;
 const MINIMUM_CHANGE_BYTES = 13;
 
 /** The parameters of a watch request. If `from` is null, the watch begins with the next change. */
-export interface WatchOptions extends Omit<WatchQuery, "from"> {
-  readonly from: HistoryPosition | null;
+export interface WatchOptions extends WatchRequest {
   /** Whether changes carry the previous record. */
   readonly previous: boolean;
 }

@@ -17,6 +17,7 @@ const ADVICE = {
   linkWatches: "Watch a prefix that the keys have in common.",
   linkUnsentBytes: "Read responses faster, or ask for fewer large values at once.",
   httpWatches: "Close some, watch a common prefix, or use the client library.",
+  queueBytes: "Keep no data under the name of a lock, and let fewer wait.",
   eventStreams: "Close some, or ask another member.",
   tokenChecks: "Reuse tokens, and retry with a delay.",
   replicaCalls: "Await some calls before you make more.",

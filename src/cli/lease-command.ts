@@ -5,7 +5,7 @@ import { keyText } from "../client/values/key-text.ts";
 import { connect, connectRaw } from "./connect.ts";
 import { readNewQuery } from "./kv/calls.ts";
 import { writeOutput } from "./output.ts";
-import { leaseToText } from "../api/lease-text.ts";
+import { leaseToText } from "../store/leases/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
 import { toMs } from "../base/time/clock.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";

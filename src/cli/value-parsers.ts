@@ -3,7 +3,7 @@ import { MAX_TTL_MS, MIN_TTL_MS, MAX_MEMBERS } from "../base/limits.ts";
 import { isIdempotencyKey } from "../server/http/idempotency-key.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
 import { isDialable, parseHostPort } from "../net/host-port.ts";
-import { leaseFromText } from "../api/lease-text.ts";
+import { leaseFromText } from "../store/leases/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 

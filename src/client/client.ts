@@ -1,4 +1,4 @@
-import { leaseToText } from "../api/lease-text.ts";
+import { leaseToText } from "../store/leases/lease-text.ts";
 import type { LeaseStatus as RawLeaseStatus, Status } from "../api/types.ts";
 import { aFunction, integer, refuseSurplus } from "../base/input/checks.ts";
 import { type Lease, leaseHandle } from "./coordination/handles.ts";

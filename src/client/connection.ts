@@ -17,6 +17,7 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_OUTSTANDING,
   MAX_REPLY_BYTES,
+  WAITS_HEADER,
   writeReadRequest,
   writeStatusRequest,
   writeUnwatchRequest,
@@ -46,6 +47,9 @@ export const PROBES_PER_PING = 5;
  */
 const REQUESTS_PER_COPY = 64;
 const MAX_ID = 0xffffffff;
+
+const NO_WAITS =
+  "Waiting for a lock needs a member of synod 0.2.0 or later. The client keeps trying. Update the members.";
 
 const NORMAL = 1000;
 const PROTOCOL_ERROR = 1002;
@@ -218,7 +222,8 @@ export class ClientConnection {
    * returns.
    */
   watch(options: WatchOptions, events: WatchEvents): () => void {
-    const refusal = this.#refusal();
+    const isUnknown = options.waiter !== undefined && !this.#greeting.knowsWaits;
+    const refusal = this.#refusal() ?? (isUnknown ? new SynodError("SYNOD_ERR_UPDATING", NO_WAITS) : null);
     if (refusal !== null) return systemClock.schedule(0, () => events.ended(refusal));
     const id = this.#nextId();
     this.#watches.set(id, events);
@@ -432,6 +437,7 @@ function greetingOf({ headers }: IncomingMessage): Greeting {
   return {
     cluster: (headers[CLUSTER_HEADER] as string | undefined) ?? null,
     isReady: headers[READY_HEADER] === "true",
+    knowsWaits: headers[WAITS_HEADER] === "true",
   };
 }
 

@@ -51,7 +51,7 @@ interface Attempt {
 }
 
 /** Why the client wants to leave a member that it is still connected to, from the mildest to the gravest. */
-const CAUSES = ["isNotReady", "refuses", "stops"] as const;
+const CAUSES = ["isOld", "isNotReady", "refuses", "stops"] as const;
 type Cause = (typeof CAUSES)[number];
 
 /**
@@ -126,10 +126,11 @@ export class Connector {
     if (connection !== this.current || this.#closed) return;
     if (CAUSES.indexOf(cause) >= CAUSES.indexOf(this.#cause ?? cause)) this.#cause = cause;
     // Refusals can come by the thousand, so they wait for the last search and for the back-off.
-    if (cause === "refuses" && this.#triesLeft > 0) return;
+    const isRefusal = cause === "refuses" || cause === "isOld";
+    if (isRefusal && this.#triesLeft > 0) return;
     this.#triesLeft = this.#cause === "stops" ? Infinity : Math.max(1, this.#urls.length - 1);
     if (this.#urls[this.#next % this.#urls.length] === connection.url) this.#next += 1;
-    if (cause === "refuses") this.#connectLater();
+    if (isRefusal) this.#connectLater();
     else this.#connect();
   }
 
@@ -207,7 +208,8 @@ export class Connector {
    */
   #isBetter({ url, greeting }: ClientConnection): boolean {
     const { current } = this;
-    if (current === null || greeting.isReady || this.#cause === "stops") return true;
+    if (current === null || this.#cause === "stops") return true;
+    if (greeting.isReady) return this.#cause !== "isOld" || greeting.knowsWaits === true;
     return this.#cause === "refuses" && url !== current.url;
   }
 

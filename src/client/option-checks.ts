@@ -18,8 +18,8 @@ import {
 } from "../base/input/checks.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES } from "../store/limits.ts";
 import { guardCheck, TTL_OR_LEASE } from "../api/conditional-write.ts";
-import { leaseFromText } from "../api/lease-text.ts";
-import { ttl } from "../api/numbers.ts";
+import { leaseFromText } from "../store/leases/lease-text.ts";
+import { holderLimit, ttl } from "../api/numbers.ts";
 import { MAX_RANGE_LIMIT } from "../api/client-protocol.ts";
 import { type CheckedSelection, SELECTION } from "../api/selection.ts";
 import type { LeaseId } from "../api/types.ts";
@@ -210,10 +210,8 @@ const twoLeases = (options: WithLeaseId<LockOptions>): string | false =>
   "With a shared lease, pass ttlMs and renewWhile to keepLease instead.";
 export const lock = unless(object<WithLeaseId<LockOptions>>(LOCK), twoLeases);
 
-/** The highest limit of a semaphore. It is bounded because a waiter reads twice that many keys. */
-const MAX_HOLDERS = 1_000;
 export const semaphore = unless(
-  object<WithLeaseId<SemaphoreOptions>>({ ...LOCK, limit: integerFrom(1, MAX_HOLDERS) }, ["limit"]),
+  object<WithLeaseId<SemaphoreOptions>>({ ...LOCK, limit: holderLimit }, ["limit"]),
   twoLeases,
 );
 

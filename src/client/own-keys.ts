@@ -3,11 +3,6 @@ import { isOneKey, type KeyRange } from "../store/key-range.ts";
 import { type DataRange, isOwnKey, OWN_SUFFIX } from "../store/own-keys.ts";
 import type { OwnKeysOption } from "./options.ts";
 
-/** Marks a key as one of synod's own. The result must have a form that `isOwnKey` knows. */
-export function ownKey(text: string): string {
-  return text + OWN_SUFFIX;
-}
-
 /** Leaves synod's own keys out of a range, unless the caller asks for them or names one key. */
 export function visible(range: KeyRange, { ownKeys }: OwnKeysOption): DataRange {
   return ownKeys === true || isOneKey(range) ? range : { start: range.start, end: range.end, dataOnly: true };

@@ -12,15 +12,18 @@ import { randomLeaseId, randomNonce } from "../api/random-ids.ts";
 import { buildTransaction, type RawRequest } from "../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Write } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { EitherSignal } from "../base/time/abort-signals.ts";
+import { EitherSignal, orAborted } from "../base/time/abort-signals.ts";
 import type { Cancel } from "../base/time/clock.ts";
+import { answerOf, type TurnAnswer, turnRequest } from "../store/locks/turn.ts";
 import { getQuery } from "../store/queries.ts";
 import type { Result } from "../store/results.ts";
 import { EMPTY_TRANSACTION, type Transaction } from "../store/transactions/transaction.ts";
+import type { ChangeBatch } from "../store/watch-types.ts";
 import { Calls, type StepOptions } from "./send-and-retry.ts";
-import type { ChangeOptions, CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
+import type { CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
 import type { CallOptions, ClientOptions, ReadOptions, WriteOptions } from "./options.ts";
 import { LiveChanges } from "./watches/live-changes.ts";
+import { Subscription } from "./watches/subscription.ts";
 
 interface RawWriteOptions extends WriteOptions, StepOptions {
   /** The write happens only while all these locks are held. */
@@ -108,12 +111,7 @@ export class RawClient implements CoordinationClient {
     return this.read({ type: "range", revision: 0, ...options, ...rangeOf(range) }, options);
   }
 
-  async untilChanged(
-    range: RangeName,
-    after: number,
-    signal: AbortSignal,
-    { matters = () => true, maxGapMs }: ChangeOptions = {},
-  ): Promise<void> {
+  async untilChanged(range: RangeName, after: number, signal: AbortSignal, maxGapMs?: number): Promise<void> {
     const over = new EitherSignal(signal);
     let endGap: Cancel | undefined;
     const continuity = {
@@ -126,13 +124,24 @@ export class RawClient implements CoordinationClient {
     const from = { revision: after + 1, skip: 0 };
     const request = { ...rangeOf(range), from, previous: false, only: "leased", continuity } as const;
     try {
-      for await (const parts of new LiveChanges(this.calls.watchHost, request, matters, over.signal).parts())
-        if (parts.some(({ changes }) => changes.includes(true))) return;
+      for await (const parts of new LiveChanges(this.calls.watchHost, request, () => true, over.signal).parts())
+        if (parts.some(({ changes }) => changes.length > 0)) return;
     } finally {
       endGap?.();
       over.end();
     }
     signal.throwIfAborted();
+  }
+
+  async untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer> {
+    const request = { ...turnRequest(keyOf(key), token, atOnce), previous: false };
+    let subscription: Subscription | undefined;
+    const answer = new Promise<TurnAnswer>((resolve, failed) => {
+      const changes = (batch: ChangeBatch): void => resolve(answerOf(batch));
+      const events = { waitsForRoom: false, begun: () => {}, interrupted: () => {}, changes, failed };
+      subscription = new Subscription(this.calls.watchHost, request, events);
+    });
+    return await orAborted(answer, signal).finally(() => subscription?.close());
   }
 
   async grantLease(

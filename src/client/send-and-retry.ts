@@ -322,7 +322,10 @@ export class Calls {
         this.#unconnected.add(subscription);
         this.#pump();
       },
-      endedBy: (connection, error) => this.#memberFailed(connection, error),
+      endedBy: (connection, error) =>
+        error.code === "SYNOD_ERR_UPDATING"
+          ? this.#connector.leave(connection, "isOld")
+          : this.#memberFailed(connection, error),
     };
   }
 

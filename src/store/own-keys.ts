@@ -12,6 +12,11 @@ export const OWN_SUFFIX = "~synod";
 const OWN_ENDING = /(\/[0-9a-f]{1,16}(-\d{1,9})?|\.last-tick)~synod$/;
 const LONGEST_ENDING = 33;
 
+/** Marks a key as one of synod's own. The result must have a form that `isOwnKey` knows. */
+export function ownKey(text: string): string {
+  return text + OWN_SUFFIX;
+}
+
 /** A range that can leave out synod's own keys. A single key is never left out. */
 export interface DataRange extends KeyRange {
   readonly dataOnly?: true;

@@ -73,5 +73,22 @@ export interface Watch {
   close(): void;
 }
 
+/**
+ * A contender that waits for a lock. Its request travels as a watch of the lock's range, so it has the permissions,
+ * limits and failover of one. The reader gets a single batch, which `answerOf` interprets.
+ */
+export interface Waiter {
+  readonly key: Uint8Array;
+  /** The create revision of the key. */
+  readonly token: number;
+  /** Which keys of the range contend. For etcd's clients all do. */
+  readonly contenders: "lockKeys" | "allKeys";
+  /** The member answers also if the turn has not come. */
+  readonly atOnce: boolean;
+}
+
 /** Without `from`, a watch begins with the next change that the member applies. */
-export type WatchRequest = Omit<WatchQuery, "from"> & { readonly from: HistoryPosition | null };
+export interface WatchRequest extends Omit<WatchQuery, "from"> {
+  readonly from: HistoryPosition | null;
+  readonly waiter?: Waiter;
+}

@@ -6,7 +6,7 @@ import { MAX_SCANNED } from "../../src/console/server/leases.ts";
 import { readLocks } from "../../src/console/server/locks.ts";
 import { BUDGET, Reader } from "../../src/console/server/reader.ts";
 import { readWatches } from "../../src/console/server/watches.ts";
-import { partName } from "../../src/client/coordination/recipe-names.ts";
+import { partName } from "../../src/store/locks/recipe-names.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
 import { merge, UNREAD } from "../../src/console/tree.ts";
 import { startCluster } from "../../src/local/testing/index.ts";

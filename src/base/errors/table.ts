@@ -86,6 +86,7 @@ export const ERRORS = {
     "The lock that guards this write is no longer held: its key is gone or belongs to a later holder. Nothing was changed.",
   ),
   SYNOD_ERR_LOCK_HELD: temporary(409, "Another process holds the lock. Nothing was changed."),
+  SYNOD_ERR_WAITING: temporary(409, "This caller still waits for the lock. Repeat the request to keep its place."),
   SYNOD_ERR_OTHER_LIMIT: final(409, "Others use this semaphore or lock with another limit. Nothing was changed."),
   SYNOD_ERR_PARTITION_STOPPED: temporary(
     500,

@@ -121,8 +121,7 @@ async function untilFirst(
     if (!isFirst) wait.entered();
     while (!isFirst) {
       try {
-        await untilSuccess(retries, () => contender.untilFirst(signal));
-        isFirst = true;
+        isFirst = await untilSuccess(retries, () => contender.untilFirst(signal));
       } catch (error) {
         if (!isDenial(error)) throw error;
         // Keep the place through a gap in the access rules, as long as a holder keeps its lock.

@@ -1,7 +1,8 @@
 import type { Bytes, RangeName } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
+import type { QueueReader } from "../../api/lock-queue.ts";
 import type { KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/types.ts";
-import type { Change } from "../../store/records.ts";
+import type { TurnAnswer } from "../../store/locks/turn.ts";
 import type { Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
 import type { StepOptions } from "../send-and-retry.ts";
@@ -9,13 +10,6 @@ import type { StepOptions } from "../send-and-retry.ts";
 export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order" | "leasedOnly"> &
   ReadOptions &
   StepOptions;
-
-export interface ChangeOptions {
-  /** Ignores the changes for which this returns false. */
-  readonly matters?: (change: Change) => boolean;
-  /** Also stops waiting once the watch has been interrupted for this long. */
-  readonly maxGapMs?: number;
-}
 
 /** The methods of `RawClient` that leases, locks and elections are built on. */
 export interface CoordinationClient {
@@ -30,12 +24,22 @@ export interface CoordinationClient {
   /** Once it resolves, each earlier write with an unknown outcome either has been executed or never will be. */
   settleWrites(options: CallOptions): Promise<unknown>;
   get(key: string): Promise<KeyRecord | null>;
+  read(query: RangeQuery & { readonly type: "range" }, options: CallOptions): Promise<RangeResult>;
   range(range: RangeName, options: RawRangeOptions): Promise<RangeResult>;
   put(
     key: Bytes,
     value: Bytes,
     options: WriteOptions & { readonly lease: LeaseId; readonly guards: readonly LockGuard[] },
   ): Promise<unknown>;
-  /** Resolves when a leased key in `range` has a change after revision `after`. Rejects with the signal's reason. */
-  untilChanged(range: RangeName, after: number, signal: AbortSignal, options?: ChangeOptions): Promise<void>;
+  /**
+   * Resolves when a leased key in `range` has a change after revision `after`, or when the watch has been interrupted
+   * for `maxGapMs`. Rejects with the signal's reason.
+   */
+  untilChanged(range: RangeName, after: number, signal: AbortSignal, maxGapMs?: number): Promise<void>;
+  /** Waits on a member until the contender with this key and token holds its lock. Rejects with the signal's reason. */
+  untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer>;
+}
+
+export function queueReader(client: CoordinationClient, options: CallOptions): QueueReader {
+  return { clusterLeft: client.clusterLeft, read: (query) => client.read(query, options) };
 }

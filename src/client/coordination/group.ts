@@ -4,12 +4,12 @@ import { pause } from "../../base/time/clock.ts";
 import type { LeaseId, RangeItem } from "../../store/records.ts";
 import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
-import { pagesOf } from "../values/pages.ts";
+import { pagesOf } from "../../api/pages.ts";
 import { LiveChanges } from "../watches/live-changes.ts";
 import { assign } from "./partition-assignment.ts";
-import { lockNameOf } from "./lock-keys.ts";
+import { lockNameOf } from "../../store/locks/lock-keys.ts";
 import type { Lock } from "./held-lock.ts";
-import { type Offer, offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
+import { type Offer, offerOf, type PartKind, partOf, partPrefix } from "../../store/locks/recipe-names.ts";
 
 /**
  * The workers that share the partitions of one name, as one of them sees them.

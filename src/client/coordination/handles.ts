@@ -1,4 +1,4 @@
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import { refuseSurplus, text } from "../../base/input/checks.ts";
 import * as check from "../option-checks.ts";
 import type { CallOptions, SignalOption } from "../options.ts";

@@ -55,7 +55,7 @@ export class KeyMonitor {
   async untilInDoubt(revision: number, signal: AbortSignal, pollMs = READ_AFTER * this.#ttlMs): Promise<void> {
     const { client, clock, onRetry } = this.#context;
     const maxGapMs = READ_AFTER * this.#ttlMs;
-    await client.untilChanged({ key: this.#key }, revision, signal, { maxGapMs }).catch(async (error: SynodError) => {
+    await client.untilChanged({ key: this.#key }, revision, signal, maxGapMs).catch(async (error: SynodError) => {
       if (signal.aborted) return;
       const { code } = error;
       if (code !== this.#warnedOf && !mayPass(error)) onRetry(error);

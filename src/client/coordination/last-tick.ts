@@ -1,7 +1,7 @@
 import { keyFromText } from "../../store/key.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE } from "../../store/records.ts";
-import { ownKey } from "../own-keys.ts";
+import { ownKey } from "../../store/own-keys.ts";
 import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";
 import { processName } from "./with-lock.ts";

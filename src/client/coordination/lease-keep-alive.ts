@@ -8,7 +8,7 @@ import type { ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import type { StepOptions } from "../send-and-retry.ts";
 import { mayPass } from "../until-success.ts";
 import { EitherSignal, onAbort, orAborted } from "../../base/time/abort-signals.ts";
-import { ContenderKeys } from "./lock-keys.ts";
+import { ContenderKeys } from "./contender-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
 

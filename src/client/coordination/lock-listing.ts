@@ -1,6 +1,6 @@
 import type { LeaseId } from "../../api/types.ts";
-import { lockNameOf } from "./lock-keys.ts";
-import { partOf, type RecipePart } from "./recipe-names.ts";
+import { lockNameOf } from "../../store/locks/lock-keys.ts";
+import { limitOf, partOf, type RecipePart } from "../../store/locks/recipe-names.ts";
 
 /** How many other locks on the same lease are listed for one lock. Thousands of locks can share a lease. */
 const MAX_COMPANIONS = 10;
@@ -39,7 +39,7 @@ export function queuesIn<T extends Leased>(items: readonly T[], isCovered: (pref
 /** Splits all contenders of one lock into its holders and its waiters. */
 export function queueOf<T extends Leased>(lock: string, items: readonly T[]): Queue<T> {
   const part = partOf(lock);
-  const limit = part?.kind === "limit" ? Number(part.id) : 1;
+  const limit = limitOf(lock);
   const contenders = items.toSorted((a, b) => a.createRevision - b.createRevision);
   return { lock, part, limit, contenders, holders: contenders.slice(0, limit), waiters: contenders.slice(limit) };
 }

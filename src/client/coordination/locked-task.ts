@@ -6,8 +6,9 @@ import { type Holder, SLOW_DRAIN_MS } from "./life-cycle-tracker.ts";
 import { RELEASED } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./held-lock.ts";
-import { queueName } from "./semaphore-limit.ts";
-import { readQueue } from "./queue.ts";
+import { queueName } from "../../store/locks/semaphore-limit.ts";
+import { queueReader } from "./coordination-client.ts";
+import { readQueue } from "../../api/lock-queue.ts";
 import { inHeldLockSpan } from "../tracing.ts";
 
 /** The client state for a function that runs under a lock. Its writes succeed only while that lock is held. */
@@ -130,7 +131,8 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
 
   async blocksOthers(): Promise<boolean> {
     const { limit = 1 } = this.#options;
-    const found = await readQueue(this.#scope.raw, queueName(this.name, limit), { count: limit + 1 }).catch(() => null);
+    const reader = queueReader(this.#scope.raw, {});
+    const found = await readQueue(reader, queueName(this.name, limit), limit + 1).catch(() => null);
     return found !== null && found.queue.length > limit;
   }
 

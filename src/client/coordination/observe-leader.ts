@@ -3,9 +3,10 @@ import { keyText } from "../values/key-text.ts";
 import type { CallOptions } from "../options.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
-import type { CoordinationClient } from "./coordination-client.ts";
+import { type CoordinationClient, queueReader } from "./coordination-client.ts";
 import type { LeaseContext } from "./lease-keep-alive.ts";
-import { queueRange, readQueue } from "./queue.ts";
+import { readHolder } from "../../api/lock-queue.ts";
+import { queueRange } from "../../store/locks/lock-keys.ts";
 
 /** The current leader of an election. */
 export interface Leader {
@@ -23,11 +24,10 @@ export async function findLeader(
   name: string,
   options: CallOptions,
 ): Promise<{ readonly leader: Leader | null; readonly revision: number }> {
-  const { revision, queue } = await readQueue(client, name, options);
-  if (queue[0] === undefined) return { leader: null, revision };
-  const { key, createRevision: token } = queue[0];
-  const [item] = (await client.range({ key }, { ...options, limit: 1, revision })).items;
-  return { leader: { value: new TextDecoder().decode(item?.value), key: keyText(key), token }, revision };
+  const { revision, holder } = await readHolder(queueReader(client, options), name);
+  if (holder === undefined) return { leader: null, revision };
+  const { key, value, createRevision: token } = holder;
+  return { leader: { value: new TextDecoder().decode(value), key: keyText(key), token }, revision };
 }
 
 /**

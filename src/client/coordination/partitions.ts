@@ -8,7 +8,7 @@ import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Group } from "./group.ts";
 import { processName } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
-import { partName } from "./recipe-names.ts";
+import { partName } from "../../store/locks/recipe-names.ts";
 import type { Work } from "./locked-task.ts";
 import { whileLeading } from "./while-leading.ts";
 

@@ -3,7 +3,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import { endOfWork, type Scope } from "../scope.ts";
 import { LockedTask, type LockedTaskOptions, type Work } from "./locked-task.ts";
-import { lockNameOf } from "./lock-keys.ts";
+import { lockNameOf } from "../../store/locks/lock-keys.ts";
 
 let host: string | undefined;
 

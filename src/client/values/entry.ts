@@ -1,4 +1,4 @@
-import { leaseFromText, leaseToText } from "../../api/lease-text.ts";
+import { leaseFromText, leaseToText } from "../../store/leases/lease-text.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem, type RangeResult } from "../../store/records.ts";
 import type { Format } from "./format.ts";
 import type { Namespace } from "./namespace.ts";

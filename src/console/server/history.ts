@@ -1,4 +1,4 @@
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { History, Version, Versions } from "../answers.ts";
 import { oneKey } from "../../store/key-range.ts";

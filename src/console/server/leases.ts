@@ -1,4 +1,4 @@
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import type { LeaseId, LeaseStatus, RangeItem } from "../../api/types.ts";
 import type { Lease, LeaseKeys, Leases } from "../answers.ts";
 import { type ByteString, byteStringOf } from "../../store/key.ts";

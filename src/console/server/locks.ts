@@ -1,8 +1,8 @@
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import type { RangeItem } from "../../api/types.ts";
-import { lockNameOf } from "../../client/coordination/lock-keys.ts";
-import { contendersIn, queueRange } from "../../client/coordination/queue.ts";
-import { offerOf, partOf } from "../../client/coordination/recipe-names.ts";
+import { lockNameOf, queueRange } from "../../store/locks/lock-keys.ts";
+import { contendersIn } from "../../api/lock-queue.ts";
+import { offerOf, partOf } from "../../store/locks/recipe-names.ts";
 import type { Contender, Lock, Locks, WorkerGroup } from "../answers.ts";
 import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { oneKey } from "../../store/key-range.ts";

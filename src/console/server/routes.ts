@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { keyOf } from "../../api/bytes.ts";
-import { leaseFromText } from "../../api/lease-text.ts";
+import { leaseFromText } from "../../store/leases/lease-text.ts";
 import { badRequest, matching, text } from "../../base/input/checks.ts";
 import { ConcurrencyLimiter } from "../../client/concurrency-limiter.ts";
 import type { Answers } from "../answers.ts";

@@ -1,4 +1,5 @@
 import { Code } from "../../net/grpc/call.ts";
+import { firstBatch } from "../../server/service/first-batch.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 import type { RangeResult } from "../../store/records.ts";
 import { checkRange } from "../../store/transactions/check.ts";
@@ -9,7 +10,7 @@ import { type Method, serverStream, unary } from "../method.ts";
 import type { LeaderKey, LockRequest } from "../proto/concurrency.ts";
 import { fromLeaseId, toCount, toLeaseId } from "../proto/integers.ts";
 import type { CallContext } from "../call-context.ts";
-import { type Contender, ifQueued, leave, nextChange, queueOf, reachHead } from "./queue.ts";
+import { type Contender, ifQueued, leave, queueOf, reachHead } from "./queue.ts";
 
 type WithName = { readonly name: Uint8Array };
 type WithValue = { readonly value: Uint8Array };
@@ -69,7 +70,18 @@ async function* observe({ name }: WithName, context: CallContext): AsyncIterable
       reported = head.modRevision;
       yield { header: context.member.header(revision), kv: keyValue(head.key, head) };
     }
-    wanted = await nextChange(context, [queue], revision);
+    wanted = await nextChange(context, queue, revision);
+  }
+}
+
+/** Resolves with the revision of the queue's first change after `revision`, or with 0 if that is compacted. */
+async function nextChange(context: CallContext, queue: KeyRange, revision: number): Promise<number> {
+  try {
+    const request = { ...queue, from: { revision: revision + 1, skip: 0 } };
+    return (await firstBatch(context, request, context.signal)).changes[0]?.revision ?? 0;
+  } catch (error) {
+    if (hasCode(error, "SYNOD_ERR_COMPACTED")) return 0;
+    throw error;
   }
 }
 

@@ -1,26 +1,18 @@
 import { hash } from "node:crypto";
 import type { FastifyReply } from "fastify";
 import { guardTransaction, resultOfGuarded } from "../../api/conditional-write.ts";
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import { ttl } from "../../api/numbers.ts";
 import { randomLeaseId, randomNonce } from "../../api/random-ids.ts";
-import { refusalError } from "../../api/refusal.ts";
 import { type CheckedTransaction, transactionCheck } from "../../api/transaction-request.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, described, integer, object } from "../../base/input/checks.ts";
-import {
-  type Command,
-  decodeCommand,
-  encodeCommand,
-  type RetryToken,
-  validateCommand,
-  NO_RETRY,
-} from "../../store/commands.ts";
+import { type Command, decodeCommand, type RetryToken, NO_RETRY } from "../../store/commands.ts";
 import type { LeaseStatus } from "../../store/queries.ts";
 import type { LeaseId } from "../../store/records.ts";
-import type { Result } from "../../store/results.ts";
 import type { Transaction } from "../../store/transactions/transaction.ts";
+import { encode, write } from "./commands.ts";
 import { sendError } from "./http-errors.ts";
 import { JSON_NOTATION, noFields, readLeaseId } from "./json-body.ts";
 import * as responses from "./openapi/key-responses.ts";
@@ -181,25 +173,4 @@ function answerLease(reply: FastifyReply, { revision, lease, keys, more }: Query
 
 function leaseDocument({ id, ttlMs, remainingMs }: LeaseStatus): object {
   return { id: leaseToText(id), ttlMs, remainingMs };
-}
-
-function encode(command: Command): Uint8Array {
-  const bytes = encodeCommand(command);
-  validateCommand(bytes);
-  return bytes;
-}
-
-/** Resolves with the result of a command; rejects with the error if it was refused. */
-function write<T extends Result["type"]>(
-  service: Service,
-  bytes: Uint8Array,
-  _expected: T,
-): Promise<Result & { readonly type: T }> {
-  return new Promise((resolve, reject) => {
-    service.write(bytes, (outcome) => {
-      if (outcome instanceof SynodError) reject(outcome);
-      else if (outcome.type === "refused") reject(refusalError(outcome));
-      else resolve(outcome as Result & { readonly type: T });
-    });
-  });
 }

@@ -6,7 +6,7 @@ import {
   resultOfWrite,
   type WriteConditions,
 } from "../../api/conditional-write.ts";
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { DEFAULT_RANGE_LIMIT } from "../../base/defaults.ts";
 import { about, badRequest, integer, integerFrom, oneOf } from "../../base/input/checks.ts";

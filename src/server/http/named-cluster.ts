@@ -1,5 +1,6 @@
 // The places in which HTTP names a cluster: a header, and the end of a cursor or of an event id.
 import type { IncomingMessage } from "node:http";
+import { WAITS_HEADER } from "../../api/client-protocol.ts";
 import { CLUSTER_HEADER, otherCluster, READY_HEADER } from "../../api/other-cluster.ts";
 import type { Service } from "../../api/service.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
@@ -22,10 +23,11 @@ export function refuseCluster({ headers }: IncomingMessage, own: string | null):
   return badRequest("The header Synod-Cluster must be the id of a cluster: 32 hexadecimal digits.");
 }
 
-/** The header lines by which a client chooses among the clusters at its endpoints. */
+/** The header lines by which a client chooses among the members at its endpoints. */
 export function handshakeHeaders(service: Service): string[] {
   const { cluster } = service.identity();
-  return cluster === null ? [] : [`${CLUSTER_HEADER}: ${cluster}`, `${READY_HEADER}: ${service.health().ready}`];
+  const state = cluster === null ? [] : [`${CLUSTER_HEADER}: ${cluster}`, `${READY_HEADER}: ${service.health().ready}`];
+  return [...state, `${WAITS_HEADER}: true`];
 }
 
 export function withClusterId(position: string | number, cluster: string | null): string {

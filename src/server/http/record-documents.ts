@@ -1,4 +1,4 @@
-import { leaseToText } from "../../api/lease-text.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
 import { keyToText } from "../../store/key.ts";
 import { type KeyRecord, NO_LEASE, type RangeItem, type RangeQuery, type RangeResult } from "../../store/records.ts";
 import {

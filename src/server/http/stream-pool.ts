@@ -20,7 +20,7 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
   /**
    * Creates a stream and adds it to the pool. Throws `SYNOD_ERR_BUSY` if the client has used up its share of streams.
    */
-  open(client: AdmittedClient, create: (onEnd: () => void) => Stream): Stream {
+  open<S extends Stream>(client: AdmittedClient, create: (onEnd: () => void) => S): S {
     const { flow } = client;
     if (!needsNoShare(client) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
     // `onEnd` becomes null if the stream ends during `create`. Such a stream is not added to the pool.

@@ -7,7 +7,7 @@ import { changes } from "./openapi/key-responses.ts";
 import { decimal, flag, keyIn, utf8Bytes } from "./parameters.ts";
 import { type Given, type Route, route } from "./routes.ts";
 import type { StreamPool } from "./stream-pool.ts";
-import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
+import { type OpenWatch, WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
 const QUERY = {
   prefix: about("Watches the keys that start with this. Default: all keys.", utf8Bytes),
@@ -23,7 +23,7 @@ const STREAM = {
   content: { "application/x-ndjson": { schema: changes }, "text/event-stream": {} },
 };
 
-export function watchRoute(streams: StreamPool<WatchStream>): Route {
+export function watchRoute(streams: StreamPool<OpenWatch>): Route {
   return route({
     id: "watchKeys",
     summary: "Follow the changes of keys",

@@ -12,6 +12,9 @@ const MAX_UNSENT_BYTES = 64 * 1024;
 
 export type WatchStreamOptions = WatchRequest & WatchStyle;
 
+/** A response that stays open to tell of a change, or of the turn of a lock's waiter. */
+export type OpenWatch = Pick<WatchStream, "heartbeat" | "ended">;
+
 /** One response to `GET /v1/watch`. Its last document has the code of the error that ended the watch. */
 export class WatchStream implements WatchReader {
   readonly #response: ServerResponse;

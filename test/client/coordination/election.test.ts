@@ -46,10 +46,10 @@ describe("an election", () => {
     await pass(clock, 0);
     await first.proclaim("pod-1:8080");
     await pass(clock, 0);
-    client.network.range = "refuse";
+    client.network.read = "refuse";
     await first.release();
     await pass(clock, 5_000);
-    delete client.network.range;
+    delete client.network.read;
     await coordination.lock("billing", { value: "pod-2" });
     await pass(clock, 1_000);
     expect(seen).toEqual([null, "pod-1", "pod-1:8080", "pod-2"]);

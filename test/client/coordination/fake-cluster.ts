@@ -13,6 +13,9 @@ import type { Change, RangeItem, RangeResult } from "../../../src/store/records.
 import type { Result } from "../../../src/store/results.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import type { Transaction } from "../../../src/store/transactions/transaction.ts";
+import { firstBatch } from "../../../src/server/service/first-batch.ts";
+import { answerOf, type TurnAnswer, turnRequest } from "../../../src/store/locks/turn.ts";
+import { LockHub } from "../../../src/store/member/locks/lock-hub.ts";
 import type { ManualClock } from "../../support/manual-clock.ts";
 import { TIME_BALLOT } from "../../store/helpers.ts";
 
@@ -31,6 +34,14 @@ export class FakeCluster {
   readonly clock: ManualClock;
   readonly #state = new StoreState();
   readonly #watchers = new Set<Watcher>();
+  readonly #hub = new LockHub({
+    nowMs: () => 0,
+    random: () => 0.5,
+    defer: (task) => queueMicrotask(task),
+    source: () => this.#state,
+    ended() {},
+  });
+  #waiters = 0;
   #slot = 0;
 
   constructor(clock: ManualClock) {
@@ -47,7 +58,7 @@ export class FakeCluster {
 
   /** The number of watches that are open. */
   get watchers(): number {
-    return this.#watchers.size;
+    return this.#watchers.size + this.#waiters;
   }
 
   client(): FakeClient {
@@ -90,7 +101,11 @@ export class FakeCluster {
   }
 
   range(range: Bytes | RangeName, options: Partial<RangeQuery>): RangeResult {
-    return this.#state.answer({ type: "range", revision: 0, limit: 0, ...options, ...rangeOf(range) }) as RangeResult;
+    return this.read({ revision: 0, limit: 0, ...options, ...rangeOf(range) });
+  }
+
+  read(query: RangeQuery): RangeResult {
+    return this.#state.answer({ ...query, type: "range" }) as RangeResult;
   }
 
   execute<T extends Result["type"]>(command: Command, _expected: T): Result & { readonly type: T } {
@@ -112,6 +127,12 @@ export class FakeCluster {
     await orAborted(promise, signal).finally(() => this.#watchers.delete(watcher));
   }
 
+  async untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer> {
+    this.#waiters += 1;
+    const request = turnRequest(keyFromText(key), token, atOnce);
+    return answerOf(await firstBatch(this.#hub, request, signal).finally(() => (this.#waiters -= 1)));
+  }
+
   #advanceTime(): void {
     this.#apply({ type: "advanceTime", timeMs: Math.floor(this.clock.wallMs()), ballot: TIME_BALLOT });
   }
@@ -123,6 +144,7 @@ export class FakeCluster {
     if (this.#state.revision > revision)
       for (const change of this.#state.changes(revision + 1))
         for (const { range, notify } of this.#watchers) if (includesKey(range, change.key)) notify(change);
+    this.#hub.changed();
     return result;
   }
 }
@@ -166,6 +188,9 @@ export class FakeClient implements CoordinationClient {
     const { consistency: _, ...query } = options;
     return this.#call("range", () => this.#cluster.range(range, query));
   }
+  read(query: RangeQuery) {
+    return this.#call("read", () => this.#cluster.read(query));
+  }
   put(...[key, value, { lease, guards, prevRevision }]: Parameters<CoordinationClient["put"]>) {
     const put = { type: "put", key: keyOf(key), value: valueOf(value), lease } as const;
     return this.#call("put", () => this.#cluster.write(put, guards[0], prevRevision));
@@ -173,6 +198,11 @@ export class FakeClient implements CoordinationClient {
   untilChanged(range: RangeName, after: number, signal: AbortSignal) {
     this.calls.push("untilChanged");
     return this.#cluster.untilChanged(rangeOf(range), after, signal);
+  }
+
+  untilTurn(...wait: Parameters<CoordinationClient["untilTurn"]>) {
+    this.calls.push("untilTurn");
+    return this.#cluster.untilTurn(...wait);
   }
 
   async #call<T>(method: Method, work: () => T): Promise<T> {

@@ -72,10 +72,10 @@ describe("a lock", () => {
       const before = waiters.map(({ client }) => client.calls.length);
       await locks[holder]?.release();
       await pass(clock, 0);
-      const woken = waiters.filter(
+      const calling = waiters.filter(
         ({ client }, index) => index !== holder && client.calls.length > (before[index] ?? 0),
       );
-      expect(woken.length).toBe(holder === waiters.length - 1 ? 0 : 1);
+      expect(calling).toEqual([]);
     }
     const tokens = locks.map(({ token }) => token);
     expect(tokens).toEqual(tokens.toSorted((a, b) => a - b));
@@ -225,7 +225,7 @@ describe("a lock", () => {
 });
 
 describe("waiting for a lock", () => {
-  it("costs one watch and one read more than taking a free lock", async () => {
+  it("costs one request more than taking a free lock", async () => {
     const holder = await startProcess().coordination.lock("backup");
     const { client, coordination } = startProcess();
     const locking = coordination.lock("backup");
@@ -233,7 +233,7 @@ describe("waiting for a lock", () => {
     await holder.release();
     await pass(clock, 0);
     await (await locking).release();
-    expect(client.calls).toEqual(["execute", "untilChanged", "range", "revokeLease"]);
+    expect(client.calls).toEqual(["execute", "untilTurn", "revokeLease"]);
   });
 
   it("does not begin with waitMs 0, and makes no other contender wait", async () => {

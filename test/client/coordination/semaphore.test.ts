@@ -2,6 +2,7 @@ import { expect, it, vi } from "vitest";
 import { RawClient } from "../../../src/client/raw-client.ts";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { HeldLock, SemaphoreOptions } from "../../../src/index.ts";
+import { isOneKey } from "../../../src/store/key-range.ts";
 import { eventually, startApi } from "../../server/http/fixture.ts";
 import { start } from "../start.ts";
 
@@ -42,14 +43,13 @@ it.each([0, 1, 2])("admits waiters in order, beginning when holder %i leaves", a
   }
 });
 
-it("makes only the next waiter read the queue", async () => {
+it("hands a place over without a read of the queue", async () => {
   const { enters, leave, client } = await startQueue(5, 30);
   await client.put("barrier", "");
-  using range = vi.spyOn(RawClient.prototype, "range");
+  using read = vi.spyOn(RawClient.prototype, "read");
   await leave(2);
   await enters(5);
-  const reads = range.mock.calls.filter(([, { consistency }]) => consistency === "local");
-  expect(reads).toHaveLength(1);
+  expect(read.mock.calls.filter(([query]) => query.type !== "range" || !isOneKey(query))).toEqual([]);
 });
 
 it("lets a waiter that is cut off block only its own place", async () => {

@@ -25,7 +25,7 @@ import { type Command, encodeCommand } from "../../../src/store/commands.ts";
 import { oneKey } from "../../../src/store/key-range.ts";
 import { NO_LEASE } from "../../../src/store/records.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
-import { WatchHub } from "../../../src/store/member/watches/watch-hub.ts";
+import { LockHub } from "../../../src/store/member/locks/lock-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../backup/files/facts.ts";
@@ -93,7 +93,7 @@ export class FakeService implements Service {
   /** Two services with the same state are two members of a cluster that never lag. */
   state = new StoreState();
   readonly #random = new SeededRandom(SEED);
-  readonly watches = new WatchHub({
+  readonly watches = new LockHub({
     nowMs: () => performance.now(),
     random: () => this.#random.next(),
     defer: (task) => void setImmediate(task),

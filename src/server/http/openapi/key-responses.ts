@@ -13,7 +13,7 @@ import {
 import { reference } from "../../../base/input/schema.ts";
 import { readLeaseId } from "../json-body.ts";
 
-const base64 = described({ type: "string", contentEncoding: "base64" }, text);
+export const base64 = described({ type: "string", contentEncoding: "base64" }, text);
 const revision = about("The revision of the store.", integer);
 
 const KEY = { key: text, keyBase64: about("Takes the place of a `key` that is not UTF-8.", base64) };

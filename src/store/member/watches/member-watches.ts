@@ -5,7 +5,7 @@ import type { Member } from "../../../engine/member/member.ts";
 import { ballotsEqual } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { StoreState } from "../../store-state.ts";
-import { WatchHub } from "./watch-hub.ts";
+import { LockHub } from "../locks/lock-hub.ts";
 
 const LAGS = "This member lags behind the cluster, so it serves no watches. Ask another member.";
 
@@ -19,7 +19,7 @@ export interface WatchOptions {
 }
 
 /** The watches of a member, which it serves only while it is up to date and in contact with a leader. */
-export class MemberWatches extends WatchHub {
+export class MemberWatches extends LockHub {
   readonly #member: Member<StoreState>;
   /** When this member was last in contact with a leader, on a clock that leaves out pauses of the process. */
   #contactMs = 0;
@@ -41,7 +41,8 @@ export class MemberWatches extends WatchHub {
   override watch(request: WatchRequest, reader: WatchReader): Watch {
     const refusal = this.#refusal();
     if (refusal !== null) throw refusal;
-    if (request.from === null && !this.#hasCaughtUp()) throw new SynodError("SYNOD_ERR_STARTING");
+    if (request.from === null && request.waiter === undefined && !this.#hasCaughtUp())
+      throw new SynodError("SYNOD_ERR_STARTING");
     return super.watch(request, reader);
   }
 

@@ -1,4 +1,4 @@
-import type { LeaseId } from "./types.ts";
+import type { LeaseId } from "../records.ts";
 
 export const LEASE_PATTERN = /^[0-9a-fA-F]{1,16}$/;
 

@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { keyFromText } from "../../store/key.ts";
-import { keysWithPrefix } from "../../store/key-range.ts";
-import type { Compare } from "../../store/transactions/transaction.ts";
+import { keyFromText } from "../key.ts";
+import { keysWithPrefix } from "../key-range.ts";
+import type { Compare } from "../transactions/transaction.ts";
 import { partName, partPrefix } from "./recipe-names.ts";
 
 // All who use a name at one time must agree on how many may hold it. Each limit has a queue of its own, and a contender

@@ -43,6 +43,12 @@ export function partOf(lockName: string | null): RecipePart | null {
   return { name, kind: kind as PartKind, id: id.replaceAll(/%25|%2F/g, decodeURIComponent) };
 }
 
+/** How many contenders may hold a lock at once. */
+export function limitOf(lockName: string): number {
+  const part = partOf(lockName);
+  return (part?.kind === "limit" && Number(part.id)) || 1;
+}
+
 /** Parses the value of a worker's key. Null if somebody has written something else there. */
 export function offerOf(json: string): Offer | null {
   try {

@@ -1,0 +1,119 @@
+import { holderLimit, ttl } from "../../api/numbers.ts";
+import { readHolder } from "../../api/lock-queue.ts";
+import { DEFAULT_TTL_MS } from "../../base/defaults.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import {
+  about,
+  badRequest,
+  boolean,
+  integer,
+  integerFrom,
+  mapped,
+  nonEmptyText,
+  object,
+  shape,
+  text,
+  textLike,
+  titled,
+} from "../../base/input/checks.ts";
+import { keyToText } from "../../store/key.ts";
+import { leaseToText } from "../../store/leases/lease-text.ts";
+import { HttpContender, leaseOfPlace, placeOf, readerOf } from "./http-contender.ts";
+import { JSON_NOTATION, readLeaseId } from "./json-body.ts";
+import { base64 } from "./openapi/key-responses.ts";
+import { keyIn, utf8Bytes } from "./parameters.ts";
+import { type Route, route } from "./routes.ts";
+import type { StreamPool } from "./stream-pool.ts";
+import type { OpenWatch } from "./watch-stream.ts";
+
+interface Acquisition {
+  readonly name: string;
+  readonly id?: string;
+  readonly ttlMs?: number;
+  readonly value?: Uint8Array;
+  readonly limit?: number;
+  readonly wait?: boolean;
+}
+
+const acquisition = object<Acquisition>(
+  {
+    name: nonEmptyText,
+    id: about(
+      "Random, and new for each time that the lock is taken. A request that repeats it continues the same wait.",
+      textLike(/^[!-~]{16,256}$/, "a random id of 16 to 256 characters, such as a UUID"),
+    ),
+    ttlMs: about(`Default: ${DEFAULT_TTL_MS}.`, ttl),
+    value: about("What others see of the holder, such as its address.", JSON_NOTATION.bytes),
+    limit: about("How many may hold the lock at once. Default: 1.", holderLimit),
+    wait: about("Whether to wait if the lock is taken. Default: true if there is an `id`.", boolean),
+  },
+  ["name"],
+);
+const held = object({ key: text, token: integerFrom(1) }, ["key", "token"]);
+const HOLDER = { key: text, lease: readLeaseId, token: about("The fencing token.", integer) };
+const NAME = {
+  name: about(
+    "The name of the lock.",
+    mapped(keyIn(utf8Bytes), (name) => keyToText(name) as string),
+  ),
+};
+
+/** The routes for locks, semaphores and elections. A request that waits counts toward `waits`. */
+export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
+  return [
+    route({
+      id: "acquireLock",
+      summary: "Take a lock, or wait for it for a third of its TTL",
+      method: "POST",
+      path: "/v1/locks/acquire",
+      access: "client",
+      body: acquisition,
+      responds: titled("HeldLock", shape({ ...HOLDER, ttlMs: integer })),
+      handler: ({ body }, _request, reply) => {
+        const { name, id, ttlMs = DEFAULT_TTL_MS, value = new Uint8Array(), limit = 1, wait = id !== undefined } = body;
+        if (wait && id === undefined) throw badRequest("To wait, give a random id, and repeat the request with it.");
+        const lock = { name, limit };
+        return new HttpContender(reply, placeOf(lock, id)).acquire({ ...lock, ttlMs, value }, wait ? waits : null);
+      },
+    }),
+    route({
+      id: "renewLock",
+      summary: "Start the full TTL of a lock again",
+      method: "POST",
+      path: "/v1/locks/renew",
+      access: "client",
+      body: held,
+      responds: shape({ ttlMs: integer }),
+      handler: ({ body: { key, token } }, _request, reply) =>
+        new HttpContender(reply, { key, lease: leaseOfPlace(key) }).renew(token),
+    }),
+    route({
+      id: "releaseLock",
+      summary: "Release a lock",
+      method: "POST",
+      path: "/v1/locks/release",
+      access: "client",
+      body: held,
+      responds: shape({ released: about("False if the lock was lost or released before.", boolean) }),
+      handler: async ({ body: { key, token } }, _request, reply) => ({
+        released: await new HttpContender(reply, { key, lease: leaseOfPlace(key) }).release(token),
+      }),
+    }),
+    route({
+      id: "getLockHolder",
+      summary: "Tell who holds a lock, or leads an election",
+      method: "GET",
+      path: "/v1/locks/holder",
+      access: "client",
+      query: NAME,
+      responds: shape({ ...HOLDER, value: base64 }),
+      handler: async ({ name }, request) => {
+        if (name === undefined) throw badRequest("Give the name of the lock, as in ?name=billing.");
+        const { holder } = await readHolder(readerOf(request), name);
+        if (holder === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND", "Nobody holds this lock.");
+        const { key, lease, createRevision: token, value } = holder;
+        return { key: keyToText(key), lease: leaseToText(lease), token, value: Buffer.from(value).toString("base64") };
+      },
+    }),
+  ];
+}

@@ -1,0 +1,22 @@
+import { leaseToText } from "../leases/lease-text.ts";
+import { keyFromText, keyToText } from "../key.ts";
+import type { KeyRange } from "../key-range.ts";
+import { type LeaseId, NO_LEASE } from "../records.ts";
+
+/**
+ * The name of the lock that `key` holds or waits for; null if it is not a lock key. A lock key is `NAME/LEASE_ID`, to
+ * which synod's client appends `~synod`. etcd's clients write the id as signed hex or as decimal. If `lease` is given,
+ * the id must match it. Otherwise only the form of the key is checked.
+ */
+export function lockNameOf(key: Uint8Array | string, lease?: LeaseId): string | null {
+  if (lease === NO_LEASE) return null;
+  const text = typeof key === "string" ? key : (keyToText(key) ?? "");
+  const [, name = null, id] = /^(.+)\/(-?[0-9a-f]+)(?:(?:-\d+)?~synod)?$/s.exec(text) ?? [];
+  if (lease === undefined) return name;
+  return id === leaseToText(lease) || id === lease.toString(16) || id === String(lease) ? name : null;
+}
+
+/** The range of a lock's queue: the keys under `name/` that could continue with a lease id (hex, perhaps negative). */
+export function queueRange(name: string): KeyRange {
+  return { start: keyFromText(`${name}/-`), end: keyFromText(`${name}/g`) };
+}

@@ -1,0 +1,197 @@
+import type { SynodError } from "../../../base/errors/synod-error.ts";
+import { orderedMap } from "../../../engine/state/ordered-map.ts";
+import { type KeyRange, rangeAfter } from "../../key-range.ts";
+import { type ByteString, byteStringOf } from "../../key.ts";
+import { lockNameOf } from "../../locks/lock-keys.ts";
+import { limitOf } from "../../locks/recipe-names.ts";
+import type { KeyRecord, RangeResult } from "../../records.ts";
+import { KEYS_PER_STEP, type Steps } from "../../steps.ts";
+import type { StoreState } from "../../store-state.ts";
+import type { ChangeBatch, Waiter, Watch, WatchReader, WatchRequest } from "../../watch-types.ts";
+
+/** The memory of a contender's place, without its key. */
+const PLACE_BYTES = 128;
+/** How long a queue that took several steps to read outlasts its waiters, who may be about to repeat their requests. */
+const KEPT_MS = 5_000;
+const NO_VALUE = new Uint8Array(0);
+
+interface QueueDeps {
+  /** The current state. A snapshot can replace it. */
+  source(): StoreState;
+  /** Runs `task` after all inputs that are already waiting. */
+  defer(task: () => void): void;
+  /** Follows the changes that the member applies. */
+  watch(request: WatchRequest, reader: WatchReader): Watch;
+  closed(): void;
+}
+
+interface Place {
+  readonly key: ByteString;
+  readonly token: number;
+}
+
+interface Wait extends Waiter {
+  readonly reader: WatchReader;
+}
+
+/**
+ * The contenders of one lock in their order, and those that wait on this member. It reads the lock's keys once, and
+ * then follows their changes, so a handover costs the same however many wait.
+ *
+ * Tokens only grow, so a contender that was among the first stays there. That is why any member may grant a turn,
+ * however old its state is.
+ */
+export class LockQueue implements WatchReader {
+  /** The approximate memory of the places, which `LockHub` limits. */
+  bytes = 0;
+  readonly #deps: QueueDeps;
+  /** The lock's name; null if all keys of its range contend. */
+  readonly #name: string | null;
+  readonly #limit: number;
+  readonly #watch: Watch;
+  readonly #places = new Map<ByteString, Place>();
+  /** Each place is in one of these two. */
+  readonly #holders = new Set<Place>();
+  readonly #behind = orderedMap<Place, undefined>((a, b) => a.token - b.token || +(a.key > b.key) - +(a.key < b.key));
+  /** By key. A key has several if its contender has repeated a request. */
+  readonly #waits = new Map<ByteString, Set<Wait>>();
+  /** Every key that was created up to this revision has a place, unless it is gone. 0 until all are read. */
+  #knownThrough = 0;
+  #keptMs = 0;
+  #usedMs = Infinity;
+  #isClosed = false;
+
+  constructor(deps: QueueDeps, range: KeyRange, { key, contenders }: Waiter) {
+    this.#deps = deps;
+    this.#name = contenders === "lockKeys" ? lockNameOf(key) : null;
+    this.#limit = this.#name === null ? 1 : limitOf(this.#name);
+    const from = { revision: deps.source().revision + 1, skip: 0 };
+    this.#watch = deps.watch({ ...range, from, ...(this.#name !== null && { only: "leased" }) }, this);
+    const steps = this.#read(range);
+    const step = (): void => {
+      if (this.#isClosed || steps.next().done === true) return;
+      this.#keptMs = KEPT_MS;
+      deps.defer(step);
+    };
+    step();
+  }
+
+  /** Answers `reader` once, and not before this method has returned. */
+  wait(waiter: Waiter, reader: WatchReader): Watch {
+    const [key, wait] = [byteStringOf(waiter.key), { ...waiter, key: new Uint8Array(waiter.key), reader }];
+    const { from } = this.#watch;
+    const resume = (): void => this.#deps.defer(() => this.#answer(key));
+    this.#waits.set(key, (this.#waits.get(key) ?? new Set<Wait>()).add(wait));
+    if (this.#batchFor(key, wait) !== null) resume();
+    return { from, position: () => from, resume, close: () => this.#remove(key, wait) };
+  }
+
+  take({ changes }: ChangeBatch): boolean {
+    const keys = changes.map(({ key, record }) => this.#update(key, record));
+    if (this.#knownThrough === 0) return true;
+    this.#knownThrough = Math.max(this.#knownThrough, changes.at(-1)?.revision ?? 0);
+    while (this.#promote());
+    for (const key of keys) this.#answer(key);
+    return true;
+  }
+
+  ended(error: SynodError): void {
+    const waits = [...this.#waits.values()];
+    this.#close();
+    for (const ofKey of waits) for (const { reader } of ofKey) reader.ended(error);
+  }
+
+  /** Returns whether it has closed the queue. */
+  closeIfUnused(nowMs: number): boolean {
+    if (this.#waits.size > 0) this.#usedMs = Infinity;
+    else if (nowMs - (this.#usedMs = Math.min(this.#usedMs, nowMs)) >= this.#keptMs) this.#close();
+    return this.#isClosed;
+  }
+
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#waits.clear();
+    this.#watch.close();
+    this.#deps.closed();
+  }
+
+  /** Gives the keys that exist their places. Those that are created meanwhile come with the changes. */
+  *#read(range: KeyRange): Steps<void> {
+    const only = { only: "keys", skipsCount: true, leasedOnly: this.#name === null ? undefined : true } as const;
+    const { revision } = this.#watch.from;
+    for (let after: Uint8Array | undefined; ; yield) {
+      const query = { ...rangeAfter(range, after), ...only, revision: 0, limit: KEYS_PER_STEP.value };
+      const { items, more } = this.#deps.source().answer({ ...query, type: "range" }) as RangeResult;
+      for (const item of items) if (item.createRevision < revision) this.#update(item.key, item);
+      after = items.at(-1)?.key;
+      if (!more) break;
+    }
+    while (this.#promote()) if (this.#holders.size % KEYS_PER_STEP.value === 0) yield;
+    this.#knownThrough = Math.max(revision, this.#watch.position().revision) - 1;
+    for (const key of this.#waits.keys()) this.#answer(key);
+  }
+
+  #contends(key: Uint8Array, record: KeyRecord | null): record is KeyRecord {
+    return record !== null && (this.#name === null || lockNameOf(key, record.lease) === this.#name);
+  }
+
+  /** Gives a key the place that its record calls for. Returns the key as a string. */
+  #update(bytes: Uint8Array, record: KeyRecord | null): ByteString {
+    const key = byteStringOf(bytes);
+    const [old, token] = [this.#places.get(key), this.#contends(bytes, record) ? record.createRevision : undefined];
+    if (old?.token === token) return key;
+    if (old !== undefined) {
+      this.#places.delete(key);
+      if (!this.#holders.delete(old)) this.#behind.delete(old);
+      this.bytes -= PLACE_BYTES + key.length;
+    }
+    if (token !== undefined) {
+      const place = { key, token };
+      this.#places.set(key, place);
+      this.#behind.set(place, undefined);
+      this.bytes += PLACE_BYTES + key.length;
+    }
+    return key;
+  }
+
+  /** Makes the next contender a holder, if there is room. Returns whether it did. */
+  #promote(): boolean {
+    const next = this.#holders.size < this.#limit ? this.#behind.minKey() : undefined;
+    if (next === undefined) return false;
+    this.#behind.delete(next);
+    this.#holders.add(next);
+    this.#answer(next.key);
+    return true;
+  }
+
+  #answer(key: ByteString): void {
+    for (const wait of this.#waits.get(key) ?? []) {
+      const batch = this.#batchFor(key, wait);
+      if (batch !== null && wait.reader.take(batch)) this.#remove(key, wait);
+    }
+  }
+
+  /** The answer to a waiter, as `answerOf` reads it; null while it must wait. */
+  #batchFor(name: ByteString, { key, token, atOnce }: Wait): ChangeBatch | null {
+    if (token > this.#knownThrough) return null;
+    const state = this.#deps.source();
+    const [{ revision }, record, place] = [state, state.get(key), this.#places.get(name)];
+    const next = { revision: revision + 1, skip: 0 };
+    const own = { key, revision, previous: null };
+    // Look the key up in the state, which can be ahead of the places. One revision may delete holder and waiter.
+    if (!this.#contends(key, record) || record.createRevision !== token)
+      return { next, changes: [{ ...own, record: null }] };
+    if (place?.token === token && this.#holders.has(place))
+      return { next, changes: [{ ...own, record: { ...record, value: NO_VALUE } }] };
+    return atOnce ? { next, changes: [] } : null;
+  }
+
+  #remove(key: ByteString, wait: Wait): void {
+    const waits = this.#waits.get(key);
+    if (waits?.delete(wait) !== true || waits.size > 0) return;
+    this.#waits.delete(key);
+    // Close later, because this may run within a call from the watch.
+    if (this.#waits.size === 0 && this.#keptMs === 0) this.#deps.defer(() => this.#waits.size > 0 || this.#close());
+  }
+}

@@ -1,0 +1,179 @@
+import { randomUUID } from "node:crypto";
+import { expect, it, vi } from "vitest";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
+import { limitError } from "../../../src/base/limit-errors.ts";
+import { StreamPool } from "../../../src/server/http/stream-pool.ts";
+import { COMMANDS } from "../../../src/store/command-table.ts";
+import { start, type Started } from "../../client/start.ts";
+import { eventually } from "./fixture.ts";
+
+interface Answer {
+  readonly status: number;
+  readonly code?: string;
+  readonly key: string;
+  readonly token: number;
+  readonly lease: string;
+}
+
+async function post({ url }: Started, action: string, body: object, signal: AbortSignal | null = null) {
+  const response = await fetch(`${url}/v1/locks/${action}`, { method: "POST", body: JSON.stringify(body), signal });
+  return { status: response.status, ...((await response.json()) as object) } as Answer;
+}
+
+const held = ({ key, token }: Answer) => ({ key, token });
+const contenders = async ({ client }: Started) => (await client.range("", { ownKeys: true, only: "count" })).count;
+const queued = (site: Started, count: number) => eventually(async () => (await contenders(site)) === count, "a join");
+const waiter = (more = {}) => ({ name: "job", id: randomUUID(), ttlMs: 60_000, ...more });
+
+it("takes a free lock, tells who holds it, fences writes, renews and releases", async () => {
+  const site = await start();
+  const holder = () => fetch(`${site.url}/v1/locks/holder?name=a/job`).then((response) => response.json());
+  const lock = await post(site, "acquire", { name: "a/job", value: "web-1" });
+  expect(lock).toEqual({ status: 200, key: `a/job/${lock.lease}~synod`, lease: lock.lease, token: 2, ttlMs: 10_000 });
+  expect(await holder()).toEqual({ ...held(lock), lease: lock.lease, value: btoa("web-1") });
+  expect(await site.client.leader("a/job")).toEqual({ ...held(lock), value: "web-1" });
+  await site.client.fenced(held(lock)).put("data", "1");
+  expect(await post(site, "renew", held(lock))).toEqual({ status: 200, ttlMs: 10_000 });
+  expect(await post(site, "release", held(lock))).toEqual({ status: 200, released: true });
+  expect(await post(site, "release", held(lock))).toEqual({ status: 200, released: false });
+  expect(await holder()).toMatchObject({ code: "SYNOD_ERR_NOT_FOUND" });
+  expect((await site.client.leases()).leases).toEqual([]);
+});
+
+it("excludes the client and is excluded by it, in the order of arrival", async () => {
+  const site = await start();
+  const first = await post(site, "acquire", waiter());
+  const stop = new AbortController();
+  const tokens: number[] = [];
+  const work = ({ token }: { token: number }) => (tokens.push(token), untilAborted(stop.signal));
+  const second = site.client.withLock("job", work);
+  await queued(site, 2);
+  const third = post(site, "acquire", waiter()).then(({ token }) => tokens.push(token));
+  await queued(site, 3);
+  expect(tokens).toEqual([]);
+  await post(site, "release", held(first));
+  await expect.poll(() => tokens).toEqual([first.token + 1]);
+  stop.abort();
+  await Promise.all([second, third]);
+  expect(tokens).toEqual([first.token + 1, first.token + 2]);
+});
+
+it("answers after a third of the TTL, renews once for each request, and keeps the place after a lost answer", async () => {
+  const site = await start();
+  const first = await post(site, "acquire", waiter());
+  const write = vi.spyOn(site.service, "write");
+  const [second, third] = [waiter({ ttlMs: 1_500 }), waiter()];
+  const startMs = performance.now();
+  expect(await post(site, "acquire", second)).toMatchObject({ status: 409, code: "SYNOD_ERR_WAITING" });
+  expect(performance.now() - startMs).toBeGreaterThan(490);
+  const lost = new AbortController();
+  const abandoned = post(site, "acquire", third, lost.signal).catch(() => {});
+  await queued(site, 3);
+  lost.abort();
+  await abandoned;
+  expect(await post(site, "acquire", second)).toMatchObject({ code: "SYNOD_ERR_WAITING" });
+  const codes = write.mock.calls.map(([command]) => command[0]);
+  expect(codes).toEqual([COMMANDS.transaction.code, COMMANDS.transaction.code, COMMANDS.renewLease.code]);
+
+  await post(site, "release", held(first));
+  const granted = await post(site, "acquire", second);
+  expect(granted).toMatchObject({ status: 200, token: first.token + 1, ttlMs: 1_500 });
+  expect(await post(site, "acquire", second)).toEqual(granted);
+  await post(site, "release", held(granted));
+  expect(await post(site, "acquire", third)).toMatchObject({ status: 200, token: first.token + 2 });
+});
+
+it("leaves no place behind if the caller does not wait, or waits no longer", async () => {
+  const site = await start();
+  await post(site, "acquire", waiter());
+  const revision = site.service.state.revision;
+  for (const body of [{ name: "job" }, waiter({ wait: false })])
+    expect(await post(site, "acquire", body)).toMatchObject({ status: 409, code: "SYNOD_ERR_LOCK_HELD" });
+  expect(site.service.state.revision).toBe(revision);
+  const tired = waiter({ ttlMs: 1_000 });
+  await post(site, "acquire", tired);
+  expect(await post(site, "acquire", { ...tired, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+  expect([await contenders(site), (await site.client.leases()).leases.length]).toEqual([1, 1]);
+});
+
+it.each<[string, (site: Started, lock: Answer) => Promise<unknown>]>([
+  ["its key is deleted", ({ client }, { key }) => client.delete(key)],
+  ["its key is overwritten", ({ client }, { key }) => client.put(key, "", { ownKeys: true })],
+  ["its lease is revoked", ({ client }, { lease }) => client.revokeLease(lease)],
+])("renews no lock, and ends the wait for one, if %s", async (_name, harm) => {
+  const site = await start();
+  const lock = await post(site, "acquire", waiter());
+  const waiting = post(site, "acquire", waiter());
+  await queued(site, 2);
+  const { items } = await site.client.range("job/", { ownKeys: true });
+  const other = items.find(({ key }) => key !== lock.key);
+  await harm(site, { ...lock, key: other?.key ?? "", lease: other?.lease ?? "" });
+  expect(await waiting).toMatchObject({ status: 412, code: "SYNOD_ERR_LOCK_LOST" });
+  await harm(site, lock);
+  expect(await post(site, "renew", held(lock))).toMatchObject({ status: 412, code: "SYNOD_ERR_LOCK_LOST" });
+});
+
+it("neither renews nor releases a later lock with the same id", async () => {
+  const site = await start();
+  const request = waiter();
+  const first = await post(site, "acquire", request);
+  await post(site, "release", held(first));
+  const second = await post(site, "acquire", request);
+  expect(second.key).toBe(first.key);
+  expect(await post(site, "renew", held(first))).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  expect(await post(site, "release", held(first))).toEqual({ status: 200, released: false });
+  expect(await post(site, "renew", held(second))).toMatchObject({ status: 200 });
+});
+
+it("refuses a second caller with the same id and another value", async () => {
+  const site = await start();
+  const request = waiter({ value: "one" });
+  await post(site, "acquire", request);
+  expect(await post(site, "acquire", { ...request, value: "two" })).toMatchObject({ code: "SYNOD_ERR_LEASE_EXISTS" });
+});
+
+it("shares a semaphore with the client, and refuses another limit", async () => {
+  const site = await start();
+  const places = [await post(site, "acquire", waiter({ limit: 2 })), await post(site, "acquire", waiter({ limit: 2 }))];
+  const inClient = site.client.withSemaphore("job", ({ token }) => token, { limit: 2 });
+  await queued(site, 3);
+  for (const limit of [1, 3])
+    expect(await post(site, "acquire", waiter({ limit }))).toMatchObject({ code: "SYNOD_ERR_OTHER_LIMIT" });
+  await post(site, "release", held(places[1] as Answer));
+  expect(await inClient).toBe((places[1] as Answer).token + 1);
+  await post(site, "acquire", { name: "plain" });
+  expect(await post(site, "acquire", { name: "plain", limit: 2 })).toMatchObject({ code: "SYNOD_ERR_OTHER_LIMIT" });
+});
+
+it("grants a turn and renews while there is no room to wait, and ends its waits when the member stops", async () => {
+  const site = await start();
+  const lock = await post(site, "acquire", waiter());
+  const late = waiter({ ttlMs: 1_000 });
+  await post(site, "acquire", late);
+  const waiting = post(site, "acquire", waiter());
+  await queued(site, 3);
+  using full = vi.spyOn(StreamPool.prototype, "open");
+  full.mockImplementation(() => {
+    throw limitError("httpWatches");
+  });
+  expect(await post(site, "acquire", late)).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+  expect(await post(site, "renew", held(lock))).toMatchObject({ status: 200 });
+  await post(site, "release", held(lock));
+  expect(await post(site, "acquire", late)).toMatchObject({ status: 200 });
+  await site.api.close();
+  expect(await waiting).toMatchObject({ status: 503, code: "SYNOD_ERR_STOPPING" });
+});
+
+it.each([
+  ["acquire", { name: "" }],
+  ["acquire", { name: "job", id: "1" }],
+  ["acquire", { name: "job", wait: true }],
+  ["acquire", { name: "job", ttl: 10 }],
+  ["acquire", { name: "job", limit: 0 }],
+  ["renew", { key: "job", token: 2 }],
+  ["release", { key: "job/1~synod" }],
+])("refuses to %s %j", async (action, body) => {
+  const site = await start();
+  expect(await post(site, action, body)).toMatchObject({ status: 400, code: "SYNOD_ERR_BAD_REQUEST" });
+  expect(site.service.state.revision).toBe(1);
+});
