@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import type { BackupFacts } from "../api/backup-format.ts";
 import { nameTaken } from "../backup/files/backup-directory.ts";
@@ -186,7 +187,11 @@ async function check(file: string, flags: ScratchFlags & PointFlags): Promise<vo
 async function restore(file: string, member: RestoreFlags): Promise<void> {
   const keepRules = (rules: readonly unknown[]) => installRules(member.keyDir, rules).then(narrator.say);
   const options = { ...member, point: member, keepRules };
-  const restored = await withUnfinishedNote(member.data, () => restoreMember(file, options, narrator));
+  const run = (): ReturnType<typeof restoreMember> => restoreMember(file, options, narrator);
+  // The note must not create the archive's parent on a disk that is not mounted, or the archive would pass for empty.
+  const parent = resolve(file, "..");
+  const wouldHideDisk = member.allowEmpty === true && resolve(member.data).startsWith(parent) && !existsSync(parent);
+  const restored = await (wouldHideDisk ? run() : withUnfinishedNote(member.data, run));
   if (restored === null) return void process.stdout.write(nextSteps(member));
   const { facts, state, made, timeline } = restored;
   if (timeline !== undefined && member.peers !== undefined && member.revision === undefined)

@@ -71,7 +71,10 @@ export class Scrubber {
     const file = isNew ? newest : neededFiles(files).find(({ name }) => name === this.#stuckAt);
     const outcome = file && (await isIntact(store, file).catch((error: unknown) => error));
     if (!isNew || isUnreadable(outcome)) return isUnreadable(outcome) ? outcome : undefined;
-    if (outcome === false) return new SynodError("SYNOD_ERR_BAD_BACKUP", `${store.locate(newest.name)} is corrupt.`);
+    if (outcome === false) {
+      await markCorrupt(store, newest);
+      return new SynodError("SYNOD_ERR_BAD_BACKUP", `${store.locate(newest.name)} is corrupt.`);
+    }
     if (outcome !== true) throw outcome;
     this.#readBack = newest.name;
     return undefined;

@@ -66,8 +66,8 @@ export async function withUnfinishedNote<T>(data: string, restore: () => Promise
   });
   return restore().catch((error: unknown) => {
     if (!(error instanceof SynodError)) throw error;
-    const advice = `A member in ${data} waits for a restore that succeeds. To start empty, delete ${join(data, RESTORE_FILE)}.`;
-    throw new SynodError(error.code, `${error.message}\n${advice}`, error.details);
+    const advice = `No member starts in ${data} until this succeeds, so run it again as the same user. To start empty, empty that directory.`;
+    throw new SynodError(error.code, `${error.message.replace(" Nothing was changed.", "")}\n${advice}`, error.details);
   });
 }
 

@@ -4,6 +4,7 @@ import { rangeOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
+import { ignoredSignals } from "../../base/system/nohup.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import { orAborted } from "../../base/time/abort-signals.ts";
 import type { RawClient } from "../../client/raw-client.ts";
@@ -26,6 +27,7 @@ import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./c
 import { undoLine } from "./revert-line.ts";
 
 const { say } = narrator;
+const UNTRIMMED = "An undo would also overwrite keys that this revert has not reached.";
 
 interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
   readonly archive?: string;
@@ -156,7 +158,8 @@ async function write(client: RawClient, files: RevertFiles, { total, guards, clu
     `The revert stopped after ${isExact ? "" : "at least "}${writes.written} of ${count(total, "key")}. Run the same command again to see and write the rest.`;
   const interrupted = new AbortController();
   const interrupt = (name: string): void => interrupted.abort(name);
-  process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  const stops = (["SIGINT", "SIGTERM", "SIGHUP"] as const).filter((name) => !ignoredSignals.has(name));
+  for (const name of stops) process.on(name, interrupt);
   const signal = AbortSignal.any([clusterLeft, interrupted.signal]);
   try {
     await withProgress("reverting", (report) =>
@@ -168,14 +171,14 @@ async function write(client: RawClient, files: RevertFiles, { total, guards, clu
     say(`Reverted ${count(writes.written, "key")}.`);
     return true;
   } catch (error) {
+    await writes.forgetUnreached().catch(({ message }: Error) => narrator.warn(`${UNTRIMMED} ${message}`));
     if (interrupted.signal.aborted)
       await new Promise((resolve) => process.stderr.write(`\n${state(false)}\n`, resolve));
     else
       process.exitCode = reportPartialFailure(error, state(error instanceof SynodError && !error.kind.outcomeUnknown));
-    await writes.forgetUnreached();
     return false;
   } finally {
-    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    for (const name of stops) process.off(name, interrupt);
     if (interrupted.signal.aborted) process.kill(process.pid, interrupted.signal.reason);
   }
 }

@@ -82,7 +82,7 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
   const objections = answers.flatMap(({ name, report: { fence, bootstrap, restoring } }) => {
     if (fence !== null) return `${name} is fenced, and may hold data.`;
     if (restoring === UNFINISHED.source)
-      return `The restore or import on ${name} has not finished. Run it again. To start empty, empty that directory.`;
+      return `The restore or import on ${name} has not finished. Stop that member, and run it again or empty its directory.`;
     if (restoring !== undefined)
       return `${name} expects a restored cluster. Run the restore on the member whose name sorts first.`;
     if (bootstrap === undefined) return `${name} runs without --peers.`;

@@ -33,7 +33,6 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
     );
   describe(snapshot, narrator);
 
-  // Create the data directory only now, so that an invalid snapshot leaves nothing behind.
   await writing(data, async () => {
     await fileSystem.makeDirectory(directory);
     await requireFreeDirectory(fileSystem, directory);

@@ -138,6 +138,8 @@ it.each(["is unreadable", "is corrupt"])(
       expect(site.own.service.status().archive?.revision ?? null).toBeNull();
     }
     await expect(archiver.save()).rejects.toThrow(".backup");
+    const marks = (await namesIn(site.store)).filter((name) => name.endsWith(".corrupt"));
+    expect(marks).toHaveLength(fault === "is corrupt" ? 2 : 0);
     expect(await site.backups()).toHaveLength(2);
   },
 );

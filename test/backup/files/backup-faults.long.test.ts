@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
@@ -64,12 +64,21 @@ it.each([
   ["a missing end", () => fileWith(BACKUP.subarray(0, -1))],
   ["the name of another backup", () => fileWith(BACKUP, OLD)],
   ["endless zeros", () => "/dev/zero"],
-])("refuses a backup with %s before it creates anything (check 36)", async (_, corrupt) => {
+])("refuses a backup with %s before it writes any data (check 36)", async (_, corrupt) => {
   const [file, data] = [corrupt(), join(scratch.directory(), "data")];
   await expect(checkBackup(file, {}, narrator)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
   const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
   expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });
-  expect(existsSync(data)).toBe(false);
+  expect(readdirSync(data)).toEqual(["restoring.json"]);
+});
+
+it("takes no archive on a disk that is not mounted for empty, however often it is asked", async () => {
+  const disk = join(scratch.directory(), "synod");
+  const member = ["--data", join(disk, "member"), "--name", "a", "--address", "a:1"];
+  for (const _ of [1, 2])
+    expect((await synod(["backup", "restore", join(disk, "archive"), "--allow-empty", ...member])).output).toContain(
+      "ENOENT",
+    );
 });
 
 it("restores neither the data without its access rules, nor the rules onto existing data", async () => {
@@ -77,7 +86,7 @@ it("restores neither the data without its access rules, nor the rules onto exist
   const [data, key, otherKey] = [join(scratch.directory(), "data"), scratch.directory(), scratch.directory()];
   const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-dir"];
   expect((await synod([...restore, join(key, "missing")])).code).toBe(1);
-  expect(existsSync(data)).toBe(false);
+  expect(readdirSync(data)).toEqual(["restoring.json"]);
   expect(await synod([...restore, key])).toEqual({
     code: 0,
     output: expect.stringContaining("Wrote the backup's access rules"),

@@ -141,15 +141,17 @@ it("undoes only the keys that a stopped revert has written", async () => {
   expect((await entries()).map(({ key }) => key)).toEqual(["p/10149", "p/new"]);
 });
 
-it("undoes no key that an interrupted revert has not reached", async () => {
+it.each(["SIGINT", "SIGHUP"] as const)("undoes no key that a revert has not reached before %s", async (signal) => {
   const person = somebody();
   await fill(20_000);
   const line = `synod kv revert p/ --yes --revision ${await now()}`;
   const { revision } = await client.delete({ prefix: "p/" });
   const first = person.start(line);
   for await (const _ of client.watch("p/", { from: revision + 1 })) break;
-  first.child.kill("SIGINT");
-  expect(await first.ended).toBe("SIGINT");
+  first.child.kill(signal);
+  // Under the launcher, Ctrl-C arrives twice.
+  setTimeout(() => first.child.kill(signal), 20);
+  expect(await first.ended).toBe(signal);
   await client.put("p/29999", "theirs");
   await person.run(`${undoLines(first.output)[0]}`);
   expect((await entries()).map(({ key }) => key)).toEqual(["p/29999"]);

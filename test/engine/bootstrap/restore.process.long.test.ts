@@ -86,7 +86,7 @@ it.each([
         `--name=${name}`,
         `--peers=${members.list()}`,
       ]);
-      expect(failed).toEqual({ code: 1, output: expect.stringContaining("To start empty, delete") });
+      expect(failed).toEqual({ code: 1, output: expect.stringContaining("To start empty, empty") });
     }
     await members.start();
     await members.waits("b", "The restore or import on a has not finished.");
