@@ -37,6 +37,7 @@ import {
   type StateCounts,
   type StateTables,
 } from "./all-tables.ts";
+import { joinsBehindWaiter } from "./locks/late-join.ts";
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./mvcc/key-store.ts";
@@ -113,6 +114,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
   /** Estimates how much more work a command causes than a simple write, so that the leader can pace its proposals. */
   override weigh(bytes: Uint8Array): number {
     return weightOfCommand(this.#store, bytes);
+  }
+
+  override mayLinger(bytes: Uint8Array): boolean {
+    return joinsBehindWaiter(this.#store, bytes);
   }
 
   override get hasDeadlines(): boolean {

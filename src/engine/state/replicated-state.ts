@@ -140,6 +140,11 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return weightOfSize(command.length);
   }
 
+  /** Whether the sender loses nothing if this command waits a moment, to share a slot with the next write. */
+  mayLinger(_command: Uint8Array): boolean {
+    return false;
+  }
+
   /** Frees memory, in a number of steps of about a microsecond. Returns whether there is more to free. */
   reclaim(_maxSteps: number): boolean {
     return false;

@@ -21,14 +21,20 @@ const KEYS_PER_GRANT = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
 
-/** The weight of an encoded command. One that cannot be decoded has none, because it is refused at once. */
+/** The weight of an encoded command. */
 export function weightOfCommand(store: KeyStore, bytes: Uint8Array): number {
-  if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return weightOfSize(bytes.length);
+  const transaction = transactionIn(bytes);
+  return weightOfSize(bytes.length) + (transaction === null ? 0 : weightOf(store, transaction));
+}
+
+/** The transaction of an encoded command. Null if it is another command, or cannot be decoded. */
+export function transactionIn(bytes: Uint8Array): Transaction | null {
+  if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return null;
   try {
     const command = decodeCommand(withoutEtcdPrincipal(bytes));
-    return weightOfSize(bytes.length) + (command.type === "transaction" ? weightOf(store, command.transaction) : 0);
+    return command.type === "transaction" ? command.transaction : null;
   } catch (error) {
-    if (error instanceof DecodeError) return 0;
+    if (error instanceof DecodeError) return null;
     throw error;
   }
 }

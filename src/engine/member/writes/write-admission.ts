@@ -60,6 +60,9 @@ const WINDOW_BYTES = bound("writeWindowBytes", 4 * 1024 * 1024, 500);
 const PEER_HEADSTART_MS = 500;
 /** The share of the write queue's `maxBytes` that may be filled by expensive writes which `WritePacer` holds back. */
 const PACED_SHARE = 3 / 4;
+/** How long a write with `mayLinger` waits for another, and how many may do so before they fill a slot themselves. */
+const LINGER_MS = 5;
+const MAX_LINGERING = 8;
 /** How many urgent writes a member accepts beyond `maxWrites`. */
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the bytes that a proposal and its timestamp add to each command, even when it holds only one. */
@@ -149,6 +152,14 @@ export class WriteAdmission {
     const { parts, core } = this.#context;
     const { waitingBytes } = parts.storage.stats();
     return this.#snapshots.needsRoom || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
+  }
+
+  /** How much longer the leader may leave all waiting writes here, in the hope of another one. */
+  get lingerMs(): number {
+    const { clock, state } = this.#context;
+    const leftMs = (this.#waiting[0]?.acceptedAtMs ?? -Infinity) + LINGER_MS - clock.nowMs();
+    const isFew = this.#waiting.length <= MAX_LINGERING;
+    return leftMs > 0 && isFew && this.#waiting.every(({ command }) => state.mayLinger(command)) ? leftMs : 0;
   }
 
   /** Submits a client's validated command. `done` is called exactly once. */

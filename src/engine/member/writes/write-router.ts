@@ -28,6 +28,7 @@ type Needs = Pick<
   | "linkedLeader"
   | "linkedCandidate"
   | "waitMs"
+  | "schedule"
 >;
 
 /** The most commands and bytes in one proposal or forwarded batch. */
@@ -71,6 +72,7 @@ export class WriteRouter {
   #timeBatch = 0;
   /** How long the last batch took from leaving the queue until its outcome. */
   #lastBatchMs = 0;
+  #endLingering: (() => void) | null = null;
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
 
@@ -100,7 +102,7 @@ export class WriteRouter {
    */
   route(): boolean {
     if (this.#admission.sizes.waiting === 0) return false;
-    if (this.#context.mayPropose) return this.#propose();
+    if (this.#context.mayPropose) return !this.#lingers() && this.#propose();
     if (this.#context.core.isCampaigning) return false;
     this.#admission.refuseLeaderOnly();
     // Prefer the candidate that this member supports to its last known leader. Hearing from a leader clears the
@@ -117,6 +119,14 @@ export class WriteRouter {
    */
   #recentlyRefused(peer: MemberId): boolean {
     return this.#context.clock.nowMs() < (this.#refusals.get(peer) ?? -Infinity);
+  }
+
+  /** Whether the waiting writes can wait a little longer. If so, it schedules the turn that proposes them. */
+  #lingers(): boolean {
+    const { lingerMs } = this.#admission;
+    this.#endLingering?.();
+    this.#endLingering = lingerMs === 0 ? null : this.#context.clock.schedule(lingerMs, () => this.#context.schedule());
+    return lingerMs > 0;
   }
 
   #propose(): boolean {
