@@ -18,6 +18,7 @@ export const RUN_TRIAL: Readonly<
   },
   "watch-rate": (system, scale) => highestRate(system, SEARCH_SECONDS * scale),
   "lock-shared": (system, scale) => system.lock({ locks: 1, contenders: 50, durationMs: LOCK_MS * scale }),
+  "lock-http": (system, scale) => system.lockOverHttp({ locks: 1, contenders: 50, durationMs: LOCK_MS * scale }),
   "lock-own": (system, scale) => system.lock({ locks: 50, contenders: 50, durationMs: LOCK_MS * scale }),
 };
 

@@ -160,6 +160,7 @@ export const TRIALS = [
   },
   { id: "lock-shared", title: "one lock, 50 contenders", unit: "locks/s", goal: { atLeast: 1.5 } },
   { id: "lock-own", title: "50 locks, one contender each", unit: "locks/s", goal: { atLeast: 2 } },
+  { id: "lock-http", title: "one lock over HTTP, 50 contenders", unit: "locks/s", goal: { atLeast: 1.5 } },
 ] as const satisfies readonly Trial[];
 
 /** Trials with a store of `LARGE_STORE_KEYS` keys. They run on clusters of their own. */

@@ -18,6 +18,7 @@ import { requireLogin, runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
+import { ETCD_GATEWAY, lockOverHttp } from "./http-locks.ts";
 import { cpuSeconds, readMetric, residentMib, sumMetric } from "./process-facts.ts";
 import {
   type FloodResult,
@@ -206,6 +207,10 @@ export class EtcdSystem implements System {
   async lock({ locks, contenders, durationMs }: LockLoad): Promise<number> {
     const flags = { connections: contenders, clients: contenders, keys: locks, "duration-ms": durationMs };
     return (await this.#load.run<{ opsPerSecond: number }>("lock", this.etcdUrls(), flags)).opsPerSecond;
+  }
+
+  lockOverHttp(load: LockLoad): Promise<number> {
+    return lockOverHttp(this.etcdUrls(), ETCD_GATEWAY, load);
   }
 
   async fill(keys: number): Promise<void> {

@@ -7,6 +7,7 @@ import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
 import { FLOOD, type Workload } from "../workloads.ts";
+import { lockOverHttp, SYNOD_HTTP } from "./http-locks.ts";
 import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
 import { SynodWriter } from "./synod-writer.ts";
 import { type FloodResult, FULL_SPEED, type Measurement, type Slowness, type System, type Writer } from "./system.ts";
@@ -87,6 +88,10 @@ export class SynodSystem implements System {
 
   lock(load: LockLoad): Promise<number> {
     return this.#load.lock(this.urls(), load);
+  }
+
+  lockOverHttp(load: LockLoad): Promise<number> {
+    return lockOverHttp(this.urls(), SYNOD_HTTP, load);
   }
 
   fill(keys: number): Promise<void> {

@@ -54,6 +54,7 @@ export interface System {
   watch(load: WatchLoad): Promise<WatchResult>;
   /** Returns the locks taken per second. */
   lock(load: LockLoad): Promise<number>;
+  lockOverHttp(load: LockLoad): Promise<number>;
   /** Puts the keys of a large store, see `LARGE_STORE_KEYS`. */
   fill(keys: number): Promise<void>;
   /** Waits until all members agree on a leader, and returns its name. */
