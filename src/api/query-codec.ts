@@ -1,6 +1,6 @@
 import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
+import type { LeaseStatus, ListedContender, LocksPage, Query, QueryResult } from "../store/queries.ts";
 import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } from "../store/record-codec.ts";
 
 /*
@@ -11,11 +11,15 @@ import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } fr
  *       lease    id i64, keys u8
  *       leases   nothing; or, as kind 4, the id i64 after which the list goes on
  *       ttls     keys u32, key bytes each
+ *       locks    prefix bytes, revision u53, limit u53, brief u8, position
  *     result   kind u8, then by kind:
  *       range    as src/store/record-codec.ts encodes it
  *       lease    revision u53, found u8, status if found, more u8, keys u32, key bytes each
  *       leases   revision u53, more u8, count u32, status each
  *       ttls     revision u53, count u32, then for each: found u8, remaining u53 if found
+ *       locks    revision u53, position of the next page, count u32, then for each contender:
+ *                key bytes, value bytes, lease i64, token u53, place u53, count u53, remaining u53
+ *     position found u8, then if found: start bytes, skip u53
  *     status   id i64, ttl u53, remaining u53, both in milliseconds
  */
 
@@ -24,7 +28,9 @@ const LEASE = 2;
 const LEASES = 3;
 const LATER_LEASES = 4;
 const TTLS = 5;
+const LOCKS = 6;
 const STATUS_BYTES = 24;
+const CONTENDER_BYTES = 48;
 
 export function writeQuery(writer: ByteWriter, query: Query): void {
   switch (query.type) {
@@ -37,6 +43,9 @@ export function writeQuery(writer: ByteWriter, query: Query): void {
         .u8(query.keys ? 1 : 0);
     case "leases":
       return void (query.after === undefined ? writer.u8(LEASES) : writer.u8(LATER_LEASES).i64(query.after));
+    case "locks":
+      writer.u8(LOCKS).bytes(query.prefix).u53(query.revision).u53(query.limit).u8(Number(query.brief));
+      return writePosition(writer, query.from ?? null);
     case "ttls":
       writer.u8(TTLS).u32(query.keys.length);
       for (const key of query.keys) writer.bytes(key);
@@ -57,6 +66,11 @@ export function readQuery(reader: ByteReader): Query {
       return { type: "leases", after: reader.i64() };
     case TTLS:
       return { type: "ttls", keys: reader.list(4, () => reader.bytes()) };
+    case LOCKS: {
+      const [prefix, revision, limit, brief] = [reader.bytes(), reader.u53(), reader.u53(), reader.boolean()];
+      const from = readPosition(reader);
+      return { type: "locks", prefix, revision, limit, brief, ...(from && { from }) };
+    }
     default:
       throw new DecodeError(`unknown query ${kind}`);
   }
@@ -82,6 +96,12 @@ export function writeQueryResult(writer: ByteWriter, result: QueryResult): void 
         .u8(result.more ? 1 : 0)
         .u32(result.leases.length);
       for (const lease of result.leases) writeLeaseStatus(writer, lease);
+      return;
+    case "locks":
+      writePosition(writer.u8(LOCKS).u53(result.revision), result.next);
+      writer.u32(result.contenders.length);
+      for (const { key, value, lease, token, place, count, remainingMs } of result.contenders)
+        writer.bytes(key).bytes(value).i64(lease).u53(token).u53(place).u53(count).u53(remainingMs);
       return;
     case "ttls":
       writer.u8(TTLS).u53(result.revision).u32(result.remainingMs.length);
@@ -110,9 +130,26 @@ export function readQueryResult(reader: ByteReader): QueryResult {
       const revision = reader.u53();
       return { type: "ttls", revision, remainingMs: reader.list(1, () => (reader.boolean() ? reader.u53() : null)) };
     }
+    case LOCKS: {
+      const [revision, next] = [reader.u53(), readPosition(reader)];
+      return { type: "locks", revision, next, contenders: reader.list(CONTENDER_BYTES, () => readContender(reader)) };
+    }
     default:
       throw new DecodeError(`unknown result of a query: ${kind}`);
   }
+}
+
+function writePosition(writer: ByteWriter, position: LocksPage["next"]): void {
+  void (position === null ? writer.u8(0) : writer.u8(1).bytes(position.start).u53(position.skip));
+}
+
+function readPosition(reader: ByteReader): LocksPage["next"] {
+  return reader.boolean() ? { start: reader.bytes(), skip: reader.u53() } : null;
+}
+
+function readContender(reader: ByteReader): ListedContender {
+  const [key, value, lease, token] = [reader.bytes(), reader.bytes(), reader.i64(), reader.u53()];
+  return { key, value, lease, token, place: reader.u53(), count: reader.u53(), remainingMs: reader.u53() };
 }
 
 function writeLeaseStatus(writer: ByteWriter, { id, ttlMs, remainingMs }: LeaseStatus): void {

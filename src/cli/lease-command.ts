@@ -3,7 +3,6 @@ import { count, printableJson } from "../base/text/printable.ts";
 import type { SynodClient } from "../client/client.ts";
 import { keyText } from "../client/values/key-text.ts";
 import { connect, connectRaw } from "./connect.ts";
-import { readNewQuery } from "./kv/calls.ts";
 import { writeOutput } from "./output.ts";
 import { leaseToText } from "../store/leases/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
@@ -70,7 +69,7 @@ async function list({ endpoint, json }: EndpointFlags & { readonly json?: true }
     ]);
     const text = json ? leases.map((lease) => `${printableJson(lease)}\n`).join("") : table(rows);
     if (!(await writeOutput(text)) || !page.more) return;
-    page = await readNewQuery(client, { type: "leases", after: page.leases.at(-1)?.id as LeaseId });
+    page = await client.read({ type: "leases", after: page.leases.at(-1)?.id as LeaseId }, {});
   }
 }
 

@@ -1,27 +1,18 @@
 import { Command } from "commander";
-import type { LeaseId } from "../api/types.ts";
-import { rangeOf } from "../api/bytes.ts";
+import { MAX_RANGE_LIMIT } from "../api/client-protocol.ts";
+import { byName, companionsIn, type ListedLock, locksOf } from "../api/lock-list.ts";
 import type { RawClient } from "../client/raw-client.ts";
+import { keyFromText } from "../store/key.ts";
 import { leaseToText } from "../store/leases/lease-text.ts";
-import { lockNameOf } from "../store/locks/lock-keys.ts";
 import { offerOf } from "../store/locks/recipe-names.ts";
 import { keyText } from "../client/values/key-text.ts";
-import { pagesOf } from "../api/pages.ts";
-import { getQuery } from "../store/queries.ts";
+import type { ListedContender, LocksPage, LocksQuery } from "../store/queries.ts";
 import { connectRaw } from "./connect.ts";
-import { companionsIn, type Queue, queuesIn } from "../client/coordination/lock-listing.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
 import type { Report } from "../base/text/progress.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { withProgress } from "./progress.ts";
 import { formatTable } from "./table.ts";
-
-interface Contender {
-  readonly key: string;
-  readonly createRevision: number;
-  readonly lease: LeaseId;
-  readonly value: string;
-}
 
 export function locksCommand(): Command {
   return withEndpoint(new Command("locks"))
@@ -41,26 +32,16 @@ async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { r
     process.stdout.write(formatTable(["LOCK", "KIND", "STATE", "TOKEN", "LEASE", "VALUE"], documents.flatMap(rowsOf)));
 }
 
-function documentOf(
-  { lock, part, limit, holders, waiters }: Queue<Contender>,
-  companionsOf: ReturnType<typeof companionsIn>,
-) {
-  const describe = ({ key, createRevision: token, lease, value }: Contender) => ({
-    key,
+function documentOf({ lock, title, holders, waiters }: ListedLock, companionsOf: ReturnType<typeof companionsIn>) {
+  const describe = ({ key, token, lease, value }: ListedContender) => ({
+    key: keyText(key),
     token,
     lease: leaseToText(lease),
-    value,
-    ...(part?.kind === "worker" && offerOf(value)),
+    value: showBytes(value),
+    ...(title.kind === "worker" && offerOf(showBytes(value))),
     with: companionsOf(lock, lease),
   });
-  return {
-    name: part?.name ?? lock,
-    kind: part?.kind === "limit" ? "semaphore" : (part?.kind ?? "lock"),
-    ...(part?.kind === "limit" && { limit }),
-    ...(part?.kind === "partition" && { partition: part.id }),
-    holders: holders.map(describe),
-    waiters: waiters.map(describe),
-  };
+  return { ...title, holders: holders.map(describe), waiters: waiters.map(describe) };
 }
 
 function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<typeof documentOf>): string[][] {
@@ -75,19 +56,14 @@ function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<t
   ]);
 }
 
-/**
- * Lists each lock's holder and waiters, in order, at one revision. Scans keys only, and fetches just the locks' values.
- */
-async function findLocks(client: RawClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
-  const range = { ...rangeOf({ prefix }), revision: 0, only: "keys", leasedOnly: true } as const;
-  const contenders = [];
-  for await (const { items, revision, count } of pagesOf(client, range, (query) => client.read(query, {}))) {
-    for (const [index, item] of items.entries()) {
-      report(`${count - index} keys left`);
-      if (lockNameOf(item.key, item.lease) === null) continue;
-      const [stored = item] = (await client.read(getQuery(item.key, revision), {})).items;
-      contenders.push({ ...item, key: keyText(item.key), value: showBytes(stored.value) });
-    }
+/** Reads all pages of the list, at one revision. */
+async function findLocks(client: RawClient, prefix: string, report: Report): Promise<ListedLock[]> {
+  const found: ListedContender[] = [];
+  const list = { type: "locks", prefix: keyFromText(prefix), limit: MAX_RANGE_LIMIT, brief: false } as const;
+  for (let query: LocksQuery = { ...list, revision: 0 }; ;) {
+    const { revision, contenders, next }: LocksPage = await client.read<"locks">(query, {});
+    report(`${found.push(...contenders)} holders and waiters`);
+    if (next === null) return locksOf(found).sort(byName);
+    query = { ...list, revision, from: next };
   }
-  return queuesIn(contenders, (directory) => directory.startsWith(prefix));
 }

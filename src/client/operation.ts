@@ -100,7 +100,7 @@ export class Operation {
   /** Whether the operation only asks for the latest state, so that it means the same in any cluster. */
   get fitsAnyCluster(): boolean {
     const { work } = this;
-    return work.op === "status" || (work.op === "read" && (work.query.type !== "range" || work.query.revision === 0));
+    return work.op === "status" || (work.op === "read" && !("revision" in work.query && work.query.revision > 0));
   }
 
   /** An operation waits in at most one queue, and leaves it when it ends. */

@@ -102,19 +102,16 @@ export interface Contender {
   readonly key: string;
   readonly token: number;
   readonly lease: string;
-  /** The start of the contender's value, or null if the value was not read. */
-  readonly value: string | null;
-  readonly remainingMs: number | null;
+  /** The start of the contender's value. */
+  readonly value: string;
+  readonly remainingMs: number;
 }
 
 export interface Lock {
   readonly name: string;
   /** The most holders of a semaphore. Null for a plain lock. */
   readonly limit: number | null;
-  /**
-   * The first contenders, starting with the holders. `companions` are the other locks on a contender's lease. Empty if
-   * no holder is known.
-   */
+  /** The first contenders, starting with the holders. `companions` are the other locks on a contender's lease. */
   readonly queue: readonly (Contender & { readonly companions: readonly string[] })[];
   readonly holders: number;
   readonly waiters: number;

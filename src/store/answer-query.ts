@@ -2,14 +2,17 @@ import { LIMITS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
+import { listLocks } from "./locks/list-locks.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { MAX_ANSWER_BYTES, readRange } from "./read-range.ts";
-import { type LeaseId, NO_LEASE, type RangeQuery, type RangeResult } from "./records.ts";
+import { type LeaseId, NO_LEASE, type RangeQuery } from "./records.ts";
 import type { Steps } from "./steps.ts";
 import { revisionError } from "./transactions/run.ts";
 
 /** The maximum number of leases, or keys attached to one lease, that a response lists. */
 const MAX_LISTED = LIMITS.listedLeases.value;
+
+type Moment = Pick<RangeQuery, "revision" | "readsHeld">;
 
 /**
  * Answers a query against the state as of the first step. Commands may be applied between the steps. Throws
@@ -19,7 +22,12 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
   const { revision } = keys.store;
   switch (query.type) {
     case "range":
-      return { type: "range", revision, ...(yield* answerRange(keys, query)) };
+      return { type: "range", revision, ...(yield* readAt(keys, query, (at) => readRange(keys.store, query, at))) };
+    case "locks":
+      return {
+        type: "locks",
+        ...(yield* readAt(keys, query, (at) => listLocks(keys, { ...query, revision: at }, logTimeMs))),
+      };
     case "lease": {
       const lease = keys.leases.get(query.id);
       if (lease === undefined) return { type: "lease", revision, lease: null, keys: [], more: false };
@@ -61,16 +69,16 @@ function keysOfLease(keyspace: Keyspace, id: LeaseId, after?: Uint8Array): { key
   }
 }
 
-function* answerRange({ store }: Keyspace, query: RangeQuery): Steps<Omit<RangeResult, "revision">> {
+function* readAt<T>({ store }: Keyspace, query: Moment, read: (revision: number) => Steps<T>): Steps<T> {
   const revision = query.revision === 0 ? store.revision : query.revision;
   checkRevision(store, revision, query);
-  const answer = yield* readRange(store, query, revision);
+  const answer = yield* read(revision);
   // Check again, because the revision may have been compacted between the steps of the read.
   checkRevision(store, revision, query);
   return answer;
 }
 
-function checkRevision(store: Keyspace["store"], asked: number, { readsHeld }: RangeQuery): void {
+function checkRevision(store: Keyspace["store"], asked: number, { readsHeld }: Moment): void {
   const error = revisionError(store, asked);
   if (error === null) return;
   if (error === "SYNOD_ERR_COMPACTED" && readsHeld && asked >= store.history.heldRevision) return;

@@ -1,5 +1,5 @@
 import { oneKey } from "./key-range.ts";
-import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
+import type { LeaseId, RangeItem, RangeQuery, RangeResult } from "./records.ts";
 
 /** A read-only query of the state. */
 export type Query =
@@ -11,7 +11,34 @@ export type Query =
   | { readonly type: "lease"; readonly id: LeaseId; readonly keys: boolean; readonly after?: Uint8Array }
   | { readonly type: "leases"; readonly after?: LeaseId }
   /** The remaining time of keys that were put with a TTL. */
-  | { readonly type: "ttls"; readonly keys: readonly Uint8Array[] };
+  | { readonly type: "ttls"; readonly keys: readonly Uint8Array[] }
+  | LocksQuery;
+
+/** The locks whose whole queue lies under `prefix`. `limit` counts contenders, and the `revision` 0 means now. */
+export interface LocksQuery extends Pick<RangeQuery, "revision" | "limit"> {
+  readonly type: "locks";
+  readonly prefix: Uint8Array;
+  /** Lists only the first contenders of each lock, and only the start of their values. */
+  readonly brief: boolean;
+  /** The `next` of the previous page: the key at which the scan goes on, and the place in that key's queue. */
+  readonly from?: { readonly start: Uint8Array; readonly skip: number };
+}
+
+export interface ListedContender extends Pick<RangeItem, "key" | "value" | "lease"> {
+  readonly token: number;
+  /** The contender's index in its queue, and the length of that queue. */
+  readonly place: number;
+  readonly count: number;
+  /** The lease's remaining time now, not at the page's revision. 0 if it has ended since. */
+  readonly remainingMs: number;
+}
+
+/** The contenders of some locks at `revision`, queue by queue. Even an empty page can have a next one. */
+export interface LocksPage {
+  readonly revision: number;
+  readonly contenders: readonly ListedContender[];
+  readonly next: NonNullable<LocksQuery["from"]> | null;
+}
 
 export interface LeaseStatus {
   readonly id: LeaseId;
@@ -41,7 +68,8 @@ export type QueryResult =
       readonly more: boolean;
     }
   /** For each key, in milliseconds. Null if the key is missing, has no lease, or is on a granted one. */
-  | { readonly type: "ttls"; readonly revision: number; readonly remainingMs: readonly (number | null)[] };
+  | { readonly type: "ttls"; readonly revision: number; readonly remainingMs: readonly (number | null)[] }
+  | ({ readonly type: "locks" } & LocksPage);
 
 /** The query for one key. Its result has one item, or none if there is no such key. */
 export function getQuery(key: Uint8Array, revision = 0): Query & { readonly type: "range" } {

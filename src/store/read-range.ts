@@ -71,7 +71,7 @@ interface Page {
   readonly next: Uint8Array | null;
 }
 
-function readPage(store: KeyStore, query: PageQuery): Page {
+export function readPage(store: KeyStore, query: PageQuery): Page {
   const pause = store.pauseAt(query, query.revision);
   const { items, more } = store.page(pause === null ? query : { ...query, end: pause });
   return { items, next: more ? keyAfter((items.at(-1) as RangeItem).key) : pause };
@@ -129,7 +129,7 @@ export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult):
 }
 
 /** The size of the items, as `MAX_ANSWER_BYTES` counts it. */
-export function sizeOf(items: readonly RangeItem[]): number {
+export function sizeOf(items: readonly Pick<RangeItem, "key" | "value">[]): number {
   return items.reduce((bytes, { key, value }) => bytes + ITEM_BYTES + key.length + value.length, 0);
 }
 

@@ -21,7 +21,7 @@ it("neither a long queue nor a large folder hides a holder", async () => {
   await contend("app/busy", "fe");
   for (let from = 1_000; from < 2_100; from += 100)
     await Promise.all(Array.from({ length: 100 }, (_, at) => contend("app/busy", String(from + at))));
-  await fill(client, 2 * MAX_SCANNED, (number) => `app/data/${number}`, { lease: "fe" });
+  await fill(client, 3 * MAX_SCANNED, (number) => `app/data/${number}`, { lease: "fe" });
   await contend("app/mail", "ffff");
   const reader = new Reader(raw, [""]);
   const { locks, more } = await readLocks(reader, "");
@@ -30,7 +30,7 @@ it("neither a long queue nor a large folder hides a holder", async () => {
     ["app/mail", "ffff", 0],
   ]);
   expect(more).toBe(true);
-  expect(reader.spent.reads).toBeLessThan(50);
+  expect(reader.spent.reads).toBeLessThan(5);
 });
 
 it("long keys fill no more than one answer about their lease, and hide no lock behind them", async () => {
@@ -47,4 +47,15 @@ it("a list goes on after a page that ends with a key of the greatest length", as
   const keys = new Set<string>();
   for await (const { key } of client.list("longest/")) keys.add(key);
   expect(keys.size).toBe(1_100);
+});
+
+it("1,000 locks take one read, and large values are cut by the member", async () => {
+  await contend("jobs/0", "e");
+  await fill(client, 1_000, (number) => `jobs/${Number(number)}/e`, { lease: "e" });
+  await client.put("jobs/0/e", "x".repeat(500_000), { lease: "e" });
+  const reader = new Reader(raw, ["jobs/"]);
+  const { locks, more } = await readLocks(reader, "");
+  expect([locks.map(({ name }) => name), more]).toEqual([Array.from({ length: 50 }, (_, at) => `jobs/${at}`), true]);
+  expect(locks[0]?.queue).toMatchObject([{ value: "x".repeat(200), remainingMs: expect.toSatisfy((ms) => ms > 0) }]);
+  expect(reader.spent).toEqual({ reads: 1, bytes: expect.toSatisfy((bytes) => bytes < 100_000) });
 });

@@ -64,7 +64,7 @@ describe("among many keys", () => {
   it("a search that sees only a waiter never calls it the holder", async () => {
     await fill(client, FLAT, (number) => `many/flat/${number}`, { lease: "a" });
     expect(await readLocks(readerOf(""), "")).toMatchObject({ locks: [LOCK], more: false });
-    expect(await readLocks(readerOf("many/"), "")).toMatchObject({ locks: [LOCK], more: true });
+    expect(await readLocks(readerOf("many/"), "")).toMatchObject({ locks: [LOCK], more: false });
     expect((await readLocks(readerOf(""), "many/lock/a")).locks).toEqual([]);
     expect((await readLocks(readerOf("many/lock/a"), "")).locks).toEqual([]);
   });

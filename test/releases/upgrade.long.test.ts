@@ -129,6 +129,7 @@ it("the members of the previous release give whole results, and its exports are 
   expect(await cluster.run(THIS_BUILD, "kv", "import", file)).toBe("Imported 3 keys.");
   await client.put("trial", "1", { ttlMs: 600_000 });
   await expect(cluster.run(THIS_BUILD, "kv", "export", "trial")).rejects.toThrow("SYNOD_ERR_UPDATING");
+  await expect(cluster.run(THIS_BUILD, "locks")).rejects.toThrow("SYNOD_ERR_UPDATING");
 });
 
 it("members of both releases keep their links and their leader while the cluster key is replaced", async () => {

@@ -47,11 +47,17 @@ const rangeQuery = fc.record(
   { requiredKeys: ["start", "end", "revision", "limit"] },
 ) as fc.Arbitrary<RangeQuery>;
 
+const lockPosition = fc.record({ start: bytes, skip: integer });
+
 export const query: fc.Arbitrary<Query> = fc.oneof(
   rangeQuery.map((fields) => ({ type: "range" as const, ...fields })),
   fc.record({ type: type("lease"), id: lease, keys: fc.boolean() }),
   fc.record({ type: type("leases"), after: lease }, { requiredKeys: ["type"] }),
   fc.record({ type: type("ttls"), keys: fc.array(bytes) }),
+  fc.record(
+    { type: type("locks"), prefix: bytes, revision: integer, limit: integer, brief: fc.boolean(), from: lockPosition },
+    { requiredKeys: ["type", "prefix", "revision", "limit", "brief"] },
+  ),
 );
 
 const recordFields = { value: bytes, createRevision: integer, modRevision: integer, version: integer, lease };
@@ -76,6 +82,23 @@ export const queryResult: fc.Arbitrary<QueryResult> = fc.oneof(
   }),
   fc.record({ type: type("leases"), revision: integer, leases: fc.array(leaseStatus), more: fc.boolean() }),
   fc.record({ type: type("ttls"), revision: integer, remainingMs: fc.array(fc.option(integer)) }),
+  fc.record({
+    type: type("locks"),
+    revision: integer,
+    next: fc.option(lockPosition),
+    contenders: fc.array(
+      fc.record({
+        key: bytes,
+        value: bytes,
+        lease,
+        token: integer,
+        place: integer,
+        count: integer,
+        remainingMs: integer,
+      }),
+      { maxLength: 4 },
+    ),
+  }),
 );
 
 const relation = fc.constantFrom("equal", "notEqual", "greater", "less");

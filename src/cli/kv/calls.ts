@@ -1,8 +1,7 @@
 import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
-import type { Query, QueryResult, Status } from "../../api/types.ts";
+import type { Status } from "../../api/types.ts";
 import type { ReadTtls } from "../../backup/export/key-lines.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
 import type { RawClient } from "../../client/raw-client.ts";
@@ -40,23 +39,13 @@ export async function clusterOf(client: RawClient): Promise<string> {
   return ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
 }
 
-/** Runs a query that members know from 0.2.0 on. An older one would close the connection until the call times out. */
-export async function readNewQuery<T extends Query["type"]>(
-  client: RawClient,
-  query: Query & { readonly type: T },
-): Promise<QueryResult & { readonly type: T }> {
-  const { version } = (await client.calls.run({ op: "status" }, {})) as Status;
-  if (version.startsWith("0.1.")) throw new SynodError("SYNOD_ERR_UPDATING");
-  return await client.read<T>(query, {});
-}
-
 /**
  * The history has no leases, so a record that was replaced gets the key's present TTL. For an export, that needs the
  * same value. An import must only learn whether the record that it read is on a granted lease.
  */
 export function ttlsIn(client: RawClient, purpose: "export" | "import"): ReadTtls {
   return async (items) => {
-    const { remainingMs } = await readNewQuery(client, { type: "ttls", keys: items.map(({ key }) => key) });
+    const { remainingMs } = await client.read({ type: "ttls", keys: items.map(({ key }) => key) }, {});
     const records = await Promise.all(items.map(({ key }) => client.get(key)));
     return items.map(({ lease, value }, index) => {
       const [now, leftMs = null] = [records[index], remainingMs[index]];

@@ -8,18 +8,18 @@ import { BUDGET, type Reader, under } from "./reader.ts";
 /** With more leased keys than this left to read, `scan` skips the rest of each large folder. */
 export const MAX_SCANNED = 10_000;
 /** The most leases that one request reads one by one. */
-export const MAX_LEASES = 500;
+const MAX_LEASES = 500;
 const PAGE_KEYS = 1_000;
 const MAX_PAGES = 20;
 
-export interface Found {
+interface Found {
   readonly items: readonly RangeItem[];
   /** Whether the scan skipped keys or stopped early, so that `items` may be incomplete. */
   readonly more: boolean;
 }
 
 /** The readable keys of a prefix that have a lease. */
-export async function scanForLeases(reader: Reader, prefix: ByteString): Promise<Found> {
+async function scanForLeases(reader: Reader, prefix: ByteString): Promise<Found> {
   const parts = reader.partsOf(prefix);
   const found = await reader.map(parts, (part) => scan(reader, part, MAX_PAGES / parts.length));
   return {
@@ -40,7 +40,7 @@ async function scan(reader: Reader, prefix: ByteString, pages: number): Promise<
     items.push(...page.items);
     if (!page.more) return { items, more: hasSkipped };
     revision ||= page.revision;
-    const folder = sharedFolder(page.items.slice(page.items.length / 2));
+    const folder = sharedFolder(page.items.slice(page.items.length / 2).map(({ key }) => key));
     const skips = page.count > MAX_SCANNED && folder.length > prefix.length;
     range = skips ? { ...range, start: under(folder).end } : rangeAfter(range, page.items.at(-1)?.key);
     hasSkipped ||= skips;
@@ -50,8 +50,8 @@ async function scan(reader: Reader, prefix: ByteString, pages: number): Promise<
 }
 
 /** The innermost folder that holds all of these sorted keys. */
-function sharedFolder(items: readonly RangeItem[]): ByteString {
-  const [first = "", last = ""] = [items[0], items.at(-1)].map((item) => item && byteStringOf(item.key));
+export function sharedFolder(keys: readonly (Uint8Array | undefined)[]): ByteString {
+  const [first = "", last = ""] = [keys[0], keys.at(-1)].map((key) => key && byteStringOf(key));
   let length = 0;
   while (length < first.length && first[length] === last[length]) length++;
   return first.slice(0, first.slice(0, length).lastIndexOf("/") + 1);
@@ -80,7 +80,7 @@ export async function readLease(reader: Reader, id: LeaseId, prefix: ByteString)
   return { lease: keys.length === 0 ? null : await statusOf(reader, id), keys, more };
 }
 
-export async function statusOf(reader: Reader, id: LeaseId): Promise<Lease | null> {
+async function statusOf(reader: Reader, id: LeaseId): Promise<Lease | null> {
   const { lease } = await reader.read<"lease">({ type: "lease", id, keys: false });
   return lease && shown(lease);
 }

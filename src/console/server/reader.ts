@@ -94,5 +94,6 @@ export class Reader {
 
 function bytesIn(result: QueryResult): number {
   if (result.type === "range") return sizeOf(result.items);
+  if (result.type === "locks") return sizeOf(result.contenders);
   return result.type === "lease" ? result.keys.reduce((sum, key) => sum + key.length, 0) : 0;
 }

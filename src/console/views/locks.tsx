@@ -54,12 +54,11 @@ function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string })
             semaphore: {holders} of {limit} taken
           </span>
         )}{" "}
-        {holder && <span class="badge">{count(waiters, "waiter")}</span>}
+        <span class="badge">{count(waiters, "waiter")}</span>
       </h2>
       <Table
         label="Holder and waiters"
         head={["State", "Who", "Token", "Time left", "Lease"]}
-        empty="The holder is not known, because too many keys lie under this name."
         rows={queue.map((each, place) => [
           <>
             {place < holders ? <span class="badge gold">holds</span> : "waits"}
@@ -100,7 +99,6 @@ function Workers({ group: { name, workers, unowned } }: { readonly group: Worker
       <Table
         label="Workers and their partitions"
         head={["Who", "Owns", "Partitions", "Time left", "Lease"]}
-        empty="The workers are not known, because too many keys lie under this name."
         rows={workers.map((each) => [
           <Who name={name} of={each} />,
           each.owned.length,

@@ -1,5 +1,5 @@
 import type { Command } from "../../store/commands.ts";
-import { type KeyRange, oneKey } from "../../store/key-range.ts";
+import { type KeyRange, keysWithPrefix, oneKey } from "../../store/key-range.ts";
 import type { Query } from "../../store/queries.ts";
 import type { Operation, Transaction } from "../../store/transactions/transaction.ts";
 import type { Permissions } from "./permissions.ts";
@@ -42,6 +42,7 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
 export function authorizeQuery(permissions: Permissions, query: Query): Denial | null {
   const { type } = query;
   if (query.type === "range") return authorizeRange(permissions, "read", query);
+  if (query.type === "locks") return authorizeRange(permissions, "read", keysWithPrefix(query.prefix));
   if (query.type === "ttls")
     return query.keys.reduce<Denial | null>(
       (denial, key) => denial ?? authorizeRange(permissions, "read", oneKey(key)),

@@ -1,6 +1,6 @@
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { isOneKey } from "../../store/key-range.ts";
+import { includesKey, isOneKey, keysWithPrefix } from "../../store/key-range.ts";
 import { checkRange } from "../../store/transactions/check.ts";
 import type { Query, QueryResult } from "../../api/service.ts";
 
@@ -8,9 +8,12 @@ import type { Query, QueryResult } from "../../api/service.ts";
 export function checkQuery(query: Query): void {
   if (query.type === "ttls" && query.keys.length > MAX_RANGE_LIMIT)
     throw badRequest(`Ask for at most ${MAX_RANGE_LIMIT} TTLs.`);
-  if (query.type !== "range") return;
-  checkRange(query);
-  if (isOneKey(query) || query.only === "count") return;
+  if (query.type !== "range" && query.type !== "locks") return;
+  const range = query.type === "range" ? query : keysWithPrefix(query.prefix);
+  checkRange(range);
+  if (query.type === "range" && (isOneKey(query) || query.only === "count")) return;
+  if (query.type === "locks" && query.from !== undefined && !includesKey(range, query.from.start))
+    throw badRequest("The page must start under the prefix.");
   if (query.limit < 1 || query.limit > MAX_RANGE_LIMIT) throw badRequest(`limit must be from 1 to ${MAX_RANGE_LIMIT}.`);
 }
 
@@ -21,8 +24,10 @@ export const ITEM_OBJECT_BYTES = 256;
 
 /** The approximate size of the response to a query, in bytes. */
 export function answerBytes(result: QueryResult): number {
-  if (result.type === "range")
-    return result.items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
+  if (result.type === "range" || result.type === "locks") {
+    const items = result.type === "range" ? result.items : result.contenders;
+    return items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
+  }
   if (result.type === "lease") return result.keys.reduce((sum, key) => sum + key.length, ITEM_BYTES);
   return (1 + (result.type === "ttls" ? result.remainingMs : result.leases).length) * ITEM_BYTES;
 }

@@ -75,6 +75,6 @@ export function resultDocument(step: Operation, result: OperationResult, cursors
   }
 }
 
-function base64(bytes: Uint8Array): string {
+export function base64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
 }

@@ -35,12 +35,18 @@ function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   const result = yield* steps;
   if (result.type === "ttls") return result;
   const bytes = answerBytes(result);
-  const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
+  const items = listIn(result).length;
   // For a list of leases or of a lease's keys, count the memory of its objects too. Such a list is built in one step,
   // whereas a range query has already yielded to the scheduler while it scanned.
   const heldBytes = result.type === "range" ? bytes : bytes + items * ITEM_OBJECT_BYTES;
-  if (items > 1 || result.more) for (let left = heldBytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
+  if (items > 1 || (result.type === "locks" ? result.next : result.more))
+    for (let left = heldBytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
   if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.taskQueue);
   scheduler.anticipate(MS_PER_ANSWER + items * MS_PER_ITEM + bytes * MS_PER_BYTE);
   return result;
+}
+
+function listIn(result: Exclude<QueryResult, { readonly type: "ttls" }>): readonly unknown[] {
+  if (result.type === "locks") return result.contenders;
+  return result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases;
 }

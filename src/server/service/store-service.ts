@@ -83,7 +83,7 @@ export class StoreService extends MemberService<StoreMember> {
     const answer = (error: SynodError | null): void =>
       error === null ? answerInSlices(job ?? new Job(this.#ownTaskQueue), member, query, done) : done(error);
     // Make a local read linearizable if it asks for a revision that this member has not reached yet.
-    this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
+    this.barrier(consistency, answer, () => "revision" in query && query.revision > this.revision);
   }
 
   override holdHistory(transaction: Transaction): () => void {

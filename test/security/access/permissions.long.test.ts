@@ -31,6 +31,8 @@ const ROUTES: readonly (readonly [route: string, allowed: readonly string[], bod
   ["DELETE /v1/kv/*", WRITERS],
   ["GET /v1/kv", ["all"]],
   ["GET /v1/kv?prefix=locks/", READERS],
+  ["GET /v1/locks", ["all"]],
+  ["GET /v1/locks?prefix=locks/", READERS],
   ["GET /v1/watch", ["all"]],
   ["GET /v1/watch?prefix=locks/", READERS],
   ["POST /v1/transactions", WRITERS, { then: [{ put: "locks/a", value: "1" }] }],

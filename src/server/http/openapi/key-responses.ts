@@ -41,6 +41,15 @@ export const transactionResult = shape({
   repeated: about("Whether an earlier request with this idempotency key ran the transaction.", boolean),
 });
 
+const place = about("The index in the lock's queue, from 0.", integer);
+const CONTENDER = { key: text, token: integer, lease: readLeaseId, value: base64, place, remainingMs: integer };
+const contenders = listOf(titled("Contender", shape(CONTENDER)));
+const TITLE = { name: text, kind: oneOf("lock", "semaphore", "partition", "worker"), limit: integer, partition: text };
+const count = about("The number of the lock's holders and waiters, on all pages.", integer);
+const lock = shape({ ...TITLE, count, holders: contenders, waiters: contenders }, ["limit", "partition"]);
+
+export const locks = shape({ revision, locks: listOf(titled("Lock", lock)), more: boolean, cursor: text }, ["cursor"]);
+
 const LEASE = { id: readLeaseId, ttlMs: integer, remainingMs: integer };
 
 export const lease = titled("Lease", shape(LEASE));

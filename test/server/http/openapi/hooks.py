@@ -16,6 +16,7 @@ RIGHTFUL_REFUSALS = [
     "Last-Event-ID must be a decimal number",
     # OpenAPI cannot relate two query parameters.
     "Give (both|either) ",
+    r"The cursor is from a list with another prefix\.",
     # JSON Schema cannot compare two values: a key that is written twice, the ends of a range, or two members.
     "SYNOD_ERR_TRANSACTION",
     "has an end that does not come after its start",
