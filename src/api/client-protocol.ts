@@ -8,7 +8,7 @@ import type { Consistency } from "./types.ts";
 import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-messages.ts";
 
 /*
- * The client protocol, version 1: binary WebSocket messages in both directions, at CLIENT_PATH. A message is a sequence
+ * The client protocol: binary WebSocket messages in both directions, at CLIENT_PATH. A message is a sequence
  * of requests or of replies. The client chooses the id of each request, and the reply repeats it. Replies may come in
  * any order. Integers are little-endian, `bytes` and `text` follow a u32 length, and u53 takes eight bytes.
  *
@@ -34,8 +34,19 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
 
 export const CLIENT_PATH = "/v1/client";
 
-/** In the response to a handshake, says that the member knows the request `wait`. Members of 0.1.0 do not. */
-export const WAITS_HEADER = "synod-waits";
+/**
+ * In the response to a handshake, the member's version of this protocol. Members of 0.1.0 leave it out: they have
+ * version 1, and close the connection at a request that they do not know.
+ */
+export const PROTOCOL_HEADER = "synod-protocol";
+export const PROTOCOL = 2;
+
+/** The first version of the protocol that has this query. The request `wait` came with version 2. */
+export function protocolOf(query: Query): number {
+  const isFirst =
+    query.type === "leases" ? query.after === undefined : query.type === "range" || query.type === "lease";
+  return isFirst ? 1 : 2;
+}
 
 /** Size limit for a message to a member. */
 export const MAX_MESSAGE_BYTES = LIMITS.messageBytes.value;

@@ -3,8 +3,6 @@ export interface Greeting {
   /** Null if the member has no cluster yet, or has not responded. */
   readonly cluster: string | null;
   readonly isReady: boolean;
-  /** Whether a contender can wait for a lock on this member. */
-  readonly knowsWaits?: boolean;
 }
 
 /**

@@ -17,7 +17,8 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_OUTSTANDING,
   MAX_REPLY_BYTES,
-  WAITS_HEADER,
+  PROTOCOL_HEADER,
+  protocolOf,
   writeReadRequest,
   writeStatusRequest,
   writeUnwatchRequest,
@@ -47,9 +48,6 @@ export const PROBES_PER_PING = 5;
  */
 const REQUESTS_PER_COPY = 64;
 const MAX_ID = 0xffffffff;
-
-const NO_WAITS =
-  "Waiting for a lock needs a member of synod 0.2.0 or later. The client keeps trying. Update the members.";
 
 const NORMAL = 1000;
 const PROTOCOL_ERROR = 1002;
@@ -115,6 +113,7 @@ export class ClientConnection {
   #batchNumber = 1;
   #flushScheduled = false;
   #greeting: Greeting = { cluster: null, isReady: false };
+  #protocol = Infinity;
   #lastId = 0;
   #closed = false;
   #retired = false;
@@ -151,6 +150,7 @@ export class ClientConnection {
     this.#socket.on("message", (data: Buffer) => this.#receive(data));
     this.#socket.on("upgrade", (response) => {
       this.#stream = response.socket;
+      this.#protocol = Number(response.headers[PROTOCOL_HEADER] ?? 1);
       this.#greeting = greetingOf(response);
     });
     this.#socket.on("unexpected-response", (_request, response) => (this.#greeting = greetingOf(response)));
@@ -168,6 +168,11 @@ export class ClientConnection {
    */
   get greeting(): Greeting {
     return this.#greeting;
+  }
+
+  /** The member's version of the client protocol. Infinity until the connection is open. */
+  get protocol(): number {
+    return this.#protocol;
   }
 
   get isOpen(): boolean {
@@ -204,7 +209,7 @@ export class ClientConnection {
 
   /** Values in the response are views into the received message. Copy anything that you want to keep. */
   read(query: Query, consistency: Consistency, done: ReadCallback): void {
-    const refusal = this.#refusal();
+    const refusal = this.#refusal(protocolOf(query));
     if (refusal !== null) return done(refusal);
     writeReadRequest(this.#batch, this.#add({ op: "read", done, batch: this.#batchNumber }), query, consistency);
     this.#schedule();
@@ -222,8 +227,7 @@ export class ClientConnection {
    * returns.
    */
   watch(options: WatchOptions, events: WatchEvents): () => void {
-    const isUnknown = options.waiter !== undefined && !this.#greeting.knowsWaits;
-    const refusal = this.#refusal() ?? (isUnknown ? new SynodError("SYNOD_ERR_UPDATING", NO_WAITS) : null);
+    const refusal = this.#refusal(options.waiter === undefined ? 1 : 2);
     if (refusal !== null) return systemClock.schedule(0, () => events.ended(refusal));
     const id = this.#nextId();
     this.#watches.set(id, events);
@@ -294,9 +298,10 @@ export class ClientConnection {
     this.cut(reasonOf(error));
   }
 
-  #refusal(): SynodError | null {
+  #refusal(protocol = 1): SynodError | null {
     if (this.#stopping !== null) return this.#stopping;
     if (this.#closed || this.#retired) return new SynodError("SYNOD_ERR_UNREACHABLE", `${this.url}: ${this.#reason}.`);
+    if (protocol > this.protocol) return new SynodError("SYNOD_ERR_UPDATING");
     if (this.#pending.size < MAX_OUTSTANDING) return null;
     return limitError("linkRequests");
   }
@@ -437,7 +442,6 @@ function greetingOf({ headers }: IncomingMessage): Greeting {
   return {
     cluster: (headers[CLUSTER_HEADER] as string | undefined) ?? null,
     isReady: headers[READY_HEADER] === "true",
-    knowsWaits: headers[WAITS_HEADER] === "true",
   };
 }
 

@@ -206,10 +206,10 @@ export class Connector {
    * Whether the member behind a new connection is better than the present one. One that is not ready may still serve,
    * as a learner does. So it beats one that refuses, unless it may be the same member.
    */
-  #isBetter({ url, greeting }: ClientConnection): boolean {
+  #isBetter({ url, greeting, protocol }: ClientConnection): boolean {
     const { current } = this;
     if (current === null || this.#cause === "stops") return true;
-    if (greeting.isReady) return this.#cause !== "isOld" || greeting.knowsWaits === true;
+    if (greeting.isReady) return this.#cause !== "isOld" || protocol > current.protocol;
     return this.#cause === "refuses" && url !== current.url;
   }
 

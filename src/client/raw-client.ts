@@ -10,7 +10,7 @@ import {
 } from "../api/conditional-write.ts";
 import { randomLeaseId, randomNonce } from "../api/random-ids.ts";
 import { buildTransaction, type RawRequest } from "../api/transaction-request.ts";
-import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Status, Write } from "../api/types.ts";
+import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Write } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { EitherSignal, orAborted } from "../base/time/abort-signals.ts";
 import type { Cancel } from "../base/time/clock.ts";
@@ -33,10 +33,6 @@ interface RawWriteOptions extends WriteOptions, StepOptions {
 }
 
 type Of<Union, Type> = Union & { readonly type: Type };
-
-function isNew(query: Query): boolean {
-  return query.type === "ttls" || query.type === "locks" || (query.type === "leases" && query.after !== undefined);
-}
 
 /**
  * The calls of a client in the terms of the state machine: whole keys, bytes and numeric lease ids. Bytes in its
@@ -61,14 +57,7 @@ export class RawClient implements CoordinationClient {
 
   read<T extends Query["type"]>(query: Of<Query, T>, options: ReadOptions): Promise<Of<QueryResult, T>> {
     const { consistency = "linearizable" } = options;
-    const read = (limits: CallOptions) => this.calls.run({ op: "read", query, consistency }, limits);
-    if (!isNew(query)) return read(options) as Promise<Of<QueryResult, T>>;
-    // A member of 0.1.0 would close the connection at a query that it does not know, until the call times out.
-    const rest = this.calls.deadline(options);
-    return this.calls.run({ op: "status" }, options).then((status) => {
-      if ((status as Status).version.startsWith("0.1.")) throw new SynodError("SYNOD_ERR_UPDATING");
-      return read(rest()) as Promise<Of<QueryResult, T>>;
-    });
+    return this.calls.run({ op: "read", query, consistency }, options) as Promise<Of<QueryResult, T>>;
   }
 
   async write<T extends Result["type"]>(write: Write, expected: T, options: RawWriteOptions): Promise<Of<Result, T>> {

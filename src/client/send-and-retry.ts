@@ -493,7 +493,8 @@ export class Calls {
  * An operation that may have been executed is repeated only if it cannot be executed twice, whatever its error code
  * allows. `SYNOD_ERR_FENCED` is final for one member, but another member may serve the request.
  */
-function mayRepeat({ isRepeatable }: Operation, { code, kind }: SynodError): boolean {
+function mayRepeat({ isRepeatable, work }: Operation, { code, kind }: SynodError): boolean {
+  if (code === "SYNOD_ERR_UPDATING" && work.op === "read") return false;
   if (kind.outcomeUnknown && !isRepeatable) return false;
   return kind.retryable || code === "SYNOD_ERR_OUTCOME_UNKNOWN" || code === "SYNOD_ERR_FENCED";
 }

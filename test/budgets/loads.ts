@@ -49,6 +49,16 @@ export const LOADS: readonly Load[] = [
   ...throughBoth("read", 100, read),
   ...throughBoth("100 reads at once", 10, (client) => hundred(() => read(client))),
   ...throughBoth("lock and release", 20, (client) => client.withLock("name", () => {}, HOLDER)),
+  {
+    name: "100 handovers among 10 contenders",
+    async work(client, cluster) {
+      const clients = [
+        client,
+        ...Array.from({ length: 9 }, (_, at) => cluster.connect(cluster[at % 2 ? "leader" : "follower"])),
+      ];
+      await Promise.all(clients.map((each) => repeat(10, () => each.withLock("name", () => {}, HOLDER))));
+    },
+  },
   ...throughBoth("put with a TTL", 100, (client) => client.put(keyOf(0), "v".repeat(256), { ttlMs: 60_000 })),
   {
     name: "100 puts at once and 100 ms of rest",

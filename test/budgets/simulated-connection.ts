@@ -1,9 +1,10 @@
 import type { Consistency, Query } from "../../src/api/service.ts";
 import type { ReadAnswer } from "../../src/engine/member/reads/read-router.ts";
-import type { ConnectionEvents, ReadCallback, WriteCallback } from "../../src/client/connection.ts";
+import type { ConnectionEvents, ReadCallback, WatchEvents, WriteCallback } from "../../src/client/connection.ts";
 import type { StoreComputer } from "../../src/simulation/simulator/store-program.ts";
 import type { World } from "../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../src/store/member/store-member.ts";
+import type { ChangeBatch, WatchRequest } from "../../src/store/watch-types.ts";
 
 /** The time of one message, between members and to clients. */
 export const HOP_MS = 0.1;
@@ -44,8 +45,11 @@ export class SimulatedConnection {
     });
   }
 
-  /** A watch costs no message between members and no write. No load here waits for an event. */
-  watch(): () => void {
+  /** A watch costs no message between members and no write. The loads wait only for the turns of locks. */
+  watch(request: WatchRequest, events: WatchEvents): () => void {
+    const take = (answer: (batch: ChangeBatch) => void) => (batch: ChangeBatch) => (answer(batch), true);
+    if (request.waiter !== undefined)
+      this.#call(events.changes, (member, answer) => member.watch(request, { take: take(answer), ended() {} }));
     return () => {};
   }
 

@@ -120,7 +120,10 @@ it.each(REFUSALS)("synod %s %s refuses, and changes nothing", async (name, words
   const [person, { archive }] = [await atWork(), await reinstalled()];
   const state = async () => [
     (await production.client.range("", { only: "count" })).revision,
-    filesIn(archive, join(person.directory, "new"), join(person.directory, "theirs/{n1.log,dev.json.bak}")),
+    // A restore or an import that fails leaves its note, so that no member starts empty.
+    filesIn(archive, join(person.directory, "new"), join(person.directory, "theirs/{n1.log,dev.json.bak}")).filter(
+      (file) => !/\/new(\/restoring\.json)? /.test(file),
+    ),
     readFileSync(join(person.directory, "theirs/n1.log"), "utf8"),
   ];
   const before = await state();

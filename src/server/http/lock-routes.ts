@@ -14,13 +14,13 @@ import {
   shape,
   text,
   textLike,
-  titled,
 } from "../../base/input/checks.ts";
 import { keyToText } from "../../store/key.ts";
 import { leaseToText } from "../../store/leases/lease-text.ts";
 import { HttpContender, leaseOfPlace, placeOf, readerOf } from "./http-contender.ts";
-import { JSON_NOTATION, readLeaseId } from "./json-body.ts";
-import { base64 } from "./openapi/key-responses.ts";
+import { JSON_NOTATION } from "./json-body.ts";
+import { heldLock, lockHolder } from "./openapi/key-responses.ts";
+import { base64 } from "./record-documents.ts";
 import { keyIn, utf8Bytes } from "./parameters.ts";
 import { type Route, route } from "./routes.ts";
 import type { StreamPool } from "./stream-pool.ts";
@@ -50,7 +50,6 @@ const acquisition = object<Acquisition>(
   ["name"],
 );
 const held = object({ key: text, token: integerFrom(1) }, ["key", "token"]);
-const HOLDER = { key: text, lease: readLeaseId, token: about("The fencing token.", integer) };
 const NAME = {
   name: about(
     "The name of the lock.",
@@ -68,7 +67,7 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       path: "/v1/locks/acquire",
       access: "client",
       body: acquisition,
-      responds: titled("HeldLock", shape({ ...HOLDER, ttlMs: integer })),
+      responds: heldLock,
       handler: ({ body }, _request, reply) => {
         const { name, id, ttlMs = DEFAULT_TTL_MS, value = new Uint8Array(), limit = 1, wait = id !== undefined } = body;
         if (wait && id === undefined) throw badRequest("To wait, give a random id, and repeat the request with it.");
@@ -106,13 +105,13 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       path: "/v1/locks/holder",
       access: "client",
       query: NAME,
-      responds: shape({ ...HOLDER, value: base64 }),
+      responds: lockHolder,
       handler: async ({ name }, request) => {
         if (name === undefined) throw badRequest("Give the name of the lock, as in ?name=billing.");
         const { holder } = await readHolder(readerOf(request), name);
         if (holder === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND", "Nobody holds this lock.");
         const { key, lease, createRevision: token, value } = holder;
-        return { key: keyToText(key), lease: leaseToText(lease), token, value: Buffer.from(value).toString("base64") };
+        return { key: keyToText(key), lease: leaseToText(lease), token, value: base64(value) };
       },
     }),
   ];

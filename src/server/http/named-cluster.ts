@@ -1,6 +1,6 @@
 // The places in which HTTP names a cluster: a header, and the end of a cursor or of an event id.
 import type { IncomingMessage } from "node:http";
-import { WAITS_HEADER } from "../../api/client-protocol.ts";
+import { PROTOCOL, PROTOCOL_HEADER } from "../../api/client-protocol.ts";
 import { CLUSTER_HEADER, otherCluster, READY_HEADER } from "../../api/other-cluster.ts";
 import type { Service } from "../../api/service.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
@@ -27,7 +27,7 @@ export function refuseCluster({ headers }: IncomingMessage, own: string | null):
 export function handshakeHeaders(service: Service): string[] {
   const { cluster } = service.identity();
   const state = cluster === null ? [] : [`${CLUSTER_HEADER}: ${cluster}`, `${READY_HEADER}: ${service.health().ready}`];
-  return [...state, `${WAITS_HEADER}: true`];
+  return [...state, `${PROTOCOL_HEADER}: ${PROTOCOL}`];
 }
 
 export function withClusterId(position: string | number, cluster: string | null): string {

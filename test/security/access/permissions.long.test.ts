@@ -144,8 +144,9 @@ describe("a client with the prefix locks/", () => {
     const { cursor } = JSON.parse(page.slice(4)) as { cursor: string };
     for (const query of ["prefix=", "prefix=lock", "after=zzz", "after=locks/", "only=count", `cursor=${cursor}`])
       expect(await asLocks(`GET /v1/kv?${query}`), query).toMatch(/^403 /);
-    for (const query of ["after=zzz", "after=a", `cursor=${cursor}`])
+    for (const query of ["after=zzz", "after=a"])
       expect(await asLocks(`GET /v1/kv?prefix=locks/&${query}`), query).toMatch(/^200 (?!.*hidden)/);
+    expect(await asLocks(`GET /v1/kv?prefix=locks/&cursor=${cursor}`)).toMatch(/^400 (?!.*hidden)/);
     for (const target of [
       "hidden/1?prevRevision=0",
       "hidden/9?prevRevision=0",

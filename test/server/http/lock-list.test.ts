@@ -1,4 +1,5 @@
 import { expect, it, vi } from "vitest";
+import { ClientConnection } from "../../../src/client/connection.ts";
 import { RawClient } from "../../../src/client/raw-client.ts";
 import { readLocks } from "../../../src/console/server/locks.ts";
 import { Reader } from "../../../src/console/server/reader.ts";
@@ -70,7 +71,8 @@ it("a cursor keeps the prefix and the revision, and continues a long queue", asy
 
 it("the console's list fails at once at a member of 0.1.0, which would close the connection", async () => {
   const { endpoint, service } = await start();
-  vi.spyOn(service, "status").mockReturnValue({ ...service.status(), version: "0.1.0" });
+  using protocol = vi.spyOn(ClientConnection.prototype, "protocol", "get");
+  protocol.mockReturnValue(1);
   const [raw, reads] = [new RawClient({ endpoints: [endpoint] }), vi.spyOn(service, "read")];
   await expect(readLocks(new Reader(raw, [""]), "")).rejects.toMatchObject({ code: "SYNOD_ERR_UPDATING" });
   expect(reads).not.toHaveBeenCalled();

@@ -13,7 +13,7 @@ import {
 import { reference } from "../../../base/input/schema.ts";
 import { readLeaseId } from "../json-body.ts";
 
-export const base64 = described({ type: "string", contentEncoding: "base64" }, text);
+const base64 = described({ type: "string", contentEncoding: "base64" }, text);
 const revision = about("The revision of the store.", integer);
 
 const KEY = { key: text, keyBase64: about("Takes the place of a `key` that is not UTF-8.", base64) };
@@ -48,6 +48,10 @@ const TITLE = { name: text, kind: oneOf("lock", "semaphore", "partition", "worke
 const count = about("The number of the lock's holders and waiters, on all pages.", integer);
 const lock = shape({ ...TITLE, count, holders: contenders, waiters: contenders }, ["limit", "partition"]);
 
+const HOLDER = { key: text, lease: readLeaseId, token: about("The fencing token.", integer) };
+
+export const heldLock = titled("HeldLock", shape({ ...HOLDER, ttlMs: integer }));
+export const lockHolder = shape({ ...HOLDER, value: base64 });
 export const locks = shape({ revision, locks: listOf(titled("Lock", lock)), more: boolean, cursor: text }, ["cursor"]);
 
 const LEASE = { id: readLeaseId, ttlMs: integer, remainingMs: integer };
