@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { jsonLine } from "../net/json-line.ts";
 import { type ProbeServer, serveProbes } from "../net/listener/probe-server.ts";
 
 export interface HealthServerOptions {
@@ -30,5 +31,5 @@ export function serveHealth({ host, port, notReady, metrics }: HealthServerOptio
 }
 
 function answer(response: ServerResponse, status: number, body: object): void {
-  response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+  response.writeHead(status, { "content-type": "application/json" }).end(jsonLine(body));
 }

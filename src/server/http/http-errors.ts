@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { atLimit } from "../../base/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { jsonLine } from "../../net/json-line.ts";
 import { STATUS_CODES } from "node:http";
 
 /** Responds with the error's status and JSON body. */
@@ -9,7 +10,7 @@ export function sendError(reply: FastifyReply, error: SynodError): void {
   const busy = error.code === "SYNOD_ERR_BUSY";
   if (busy) void reply.header("retry-after", "1");
   if (error.kind.status === 401) void reply.header("www-authenticate", "Bearer");
-  void reply.code(error.kind.status).type("application/json; charset=utf-8").send(JSON.stringify(error.toBody()));
+  void reply.code(error.kind.status).type("application/json; charset=utf-8").send(jsonLine(error.toBody()));
 }
 
 /** Responds to a request that matches no route: with 405 if its path has other methods, or else with 404. */
@@ -47,7 +48,7 @@ export function refuseSocket(socket: Duplex, error: SynodError, headers: readonl
 }
 
 function rawErrorResponse(error: SynodError, headers: readonly string[]): string {
-  const body = JSON.stringify(error.toBody());
+  const body = jsonLine(error.toBody());
   const { status } = error.kind;
   return (
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json; charset=utf-8\r\n` +

@@ -1,4 +1,5 @@
 import { bootstrapBody, peersBody, resetBody } from "./bootstrap-body.ts";
+import { jsonLine } from "../../net/json-line.ts";
 import * as responses from "./openapi/member-responses.ts";
 import { type Route, route } from "./routes.ts";
 import { sendInSlice } from "./send-in-slice.ts";
@@ -156,7 +157,10 @@ export function probeRoutes(service: Service): readonly Route[] {
       },
       handler: (_input, _request, reply) => {
         const health = service.health();
-        void reply.code(health.ready ? 200 : 503).send(health);
+        void reply
+          .code(health.ready ? 200 : 503)
+          .type("application/json; charset=utf-8")
+          .send(jsonLine(health));
       },
     }),
     route({
