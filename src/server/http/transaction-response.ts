@@ -64,7 +64,8 @@ async function stream(reply: FastifyReply, transaction: Transaction, bare: Outco
   }
 }
 
-function contextOf({ request: { account, client, socket } }: FastifyReply): ChunkContext & Disposable {
+/** Lets a response read ranges in chunks, with the permissions and the memory of its client. */
+export function contextOf({ request: { account, client, socket } }: FastifyReply): ChunkContext & Disposable {
   const job = new Job(taskQueueOf(socket));
   let reserved = 0;
   return {

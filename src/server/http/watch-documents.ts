@@ -1,7 +1,7 @@
 import { type ChangeBatch, type HistoryPosition, revisionsOf } from "../../store/watch-types.ts";
-import type { Change } from "../../store/records.ts";
+import type { Change, RangeItem } from "../../store/records.ts";
 import { withClusterId } from "./named-cluster.ts";
-import { keyDocument, recordDocument } from "./record-documents.ts";
+import { itemDocument, keyDocument, recordDocument } from "./record-documents.ts";
 
 /** How a response to `GET /v1/watch` is written: one JSON document on each line, or server-sent events. */
 type WatchFormat = "lines" | "events";
@@ -32,7 +32,18 @@ export function encodeBatch(batch: ChangeBatch, style: WatchStyle): Buffer {
 export function progressText({ revision, skip }: HistoryPosition, style: WatchStyle): string {
   const through = revision - 1;
   // Omit the event id in the middle of a revision (`skip` > 0), because a client cannot resume from there.
-  return documentText({ revision: through, changes: [] }, style, skip === 0 ? through : null);
+  return documentText(JSON.stringify({ revision: through, changes: [] }), style, skip === 0 ? through : null);
+}
+
+/** The JSON of a put for each of the keys. */
+export function putsText(items: readonly RangeItem[]): string {
+  return JSON.stringify(items.map((item) => ({ type: "put", ...itemDocument(item) })));
+}
+
+/** A page of the keys that exist at `revision`. `puts` comes from `putsText`. */
+export function currentText(revision: number, puts: string, more: boolean, style: WatchStyle): string {
+  const json = `{"revision":${revision},"changes":${puts},"current":true${more ? ',"more":true' : ""}}`;
+  return documentText(json, style, more ? null : revision);
 }
 
 export function errorText(error: object, format: WatchFormat): string {
@@ -44,14 +55,13 @@ function batchText(batch: ChangeBatch, style: WatchStyle): string {
   const texts = revisionsOf(batch).map(({ revision, changes, isComplete }) => {
     const documents = changes.map((change) => changeDocument(change, style.previous));
     const document = { revision, changes: documents, ...(isComplete ? {} : { more: true }) };
-    return documentText(document, style, isComplete ? revision : null);
+    return documentText(JSON.stringify(document), style, isComplete ? revision : null);
   });
   return texts.join("");
 }
 
 /** `id` is the revision that an event stream resumes after. */
-function documentText(document: object, { format, cluster }: WatchStyle, id: number | null): string {
-  const json = JSON.stringify(document);
+function documentText(json: string, { format, cluster }: WatchStyle, id: number | null): string {
   if (format === "lines") return `${json}\n`;
   return `${id === null ? "" : `id: ${withClusterId(id, cluster)}\n`}event: changes\ndata: ${json}\n\n`;
 }

@@ -5,7 +5,9 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import type { Service } from "../../api/service.ts";
-import { encodeBatch, errorText, progressText, type WatchStyle } from "./watch-documents.ts";
+import type { HistoryReader } from "../../store/transactions/step-records.ts";
+import { currentText, encodeBatch, errorText, progressText, putsText, type WatchStyle } from "./watch-documents.ts";
+import { written } from "./written.ts";
 
 /** The watch pauses while more than this many bytes are unsent. */
 const MAX_UNSENT_BYTES = 64 * 1024;
@@ -23,6 +25,8 @@ export class WatchStream implements WatchReader {
   #next: HistoryPosition;
   /** Whether something was written since the last heartbeat. */
   #isActive = true;
+  /** Whether the current keys are still being sent. The changes wait in the history meanwhile. */
+  #isListing = false;
 
   /** Throws a `SynodError`, and writes nothing, if the member refuses the watch. `onEnd` is called once. */
   constructor(
@@ -43,8 +47,8 @@ export class WatchStream implements WatchReader {
     });
   }
 
-  /** Sends the headers, and a first document with the watch's start position. */
-  begin(): void {
+  /** Sends the headers, and a first document with the watch's start position. With `history`, that has the keys. */
+  begin(history?: HistoryReader): void {
     const type = this.#options.format === "lines" ? "application/x-ndjson" : "text/event-stream";
     this.#response.writeHead(200, {
       "content-type": `${type}; charset=utf-8`,
@@ -52,11 +56,27 @@ export class WatchStream implements WatchReader {
       "x-accel-buffering": "no",
       ...(this.#options.cluster !== null && { [CLUSTER_HEADER]: this.#options.cluster }),
     });
-    this.#response.write(progressText(this.#next, this.#options));
+    if (history === undefined) this.#response.write(progressText(this.#next, this.#options));
+    else this.#list(history).catch((error: SynodError) => this.ended(error));
+  }
+
+  /** Sends the keys as they are just before the watch's start. It reads each page once the client has taken the last. */
+  async #list(history: HistoryReader): Promise<void> {
+    this.#isListing = true;
+    const { start, end } = this.#options;
+    const revision = this.#next.revision - 1;
+    for await (const { parts, more } of history.chunks({ start, end, revision, limit: 0 }, putsText)) {
+      if (this.#response.writableEnded) return;
+      const page = Buffer.from(currentText(revision, parts.splice(0).join(""), more, this.#options));
+      if (!(await written(this.#response, page))) return;
+    }
+    this.#isListing = false;
+    this.#watch.resume();
   }
 
   take(batch: ChangeBatch): boolean {
-    if (this.#response.writableEnded || this.#response.writableLength > MAX_UNSENT_BYTES) return false;
+    if (this.#isListing || this.#response.writableEnded || this.#response.writableLength > MAX_UNSENT_BYTES)
+      return false;
     this.#next = batch.next;
     if (batch.changes.length === 0) return true;
     this.#isActive = true;
@@ -71,7 +91,7 @@ export class WatchStream implements WatchReader {
 
   /** After an idle interval, reports the store's revision. This also shows that the connection works. */
   heartbeat(): void {
-    const isQuiet = !this.#isActive && this.#response.writableLength === 0;
+    const isQuiet = !this.#isActive && !this.#isListing && this.#response.writableLength === 0;
     if (isQuiet && !this.#response.writableEnded) this.#response.write(progressText(this.#next, this.#options));
     this.#isActive = false;
   }

@@ -1,3 +1,4 @@
+import type { Consistency } from "../../api/service.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
 import type { Job } from "../../net/scheduler/job.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
@@ -37,7 +38,7 @@ export interface ChunkContext {
   readonly job: Job;
   readonly account: Account;
   /** Reads with the caller's permissions, and runs `convert` in the read's time slice. */
-  readAndConvert<T>(query: RangeRead, consistency: "local", convert: (page: RangeResult) => T): Promise<T>;
+  readAndConvert<T>(query: RangeRead, consistency: Consistency, convert: (page: RangeResult) => T): Promise<T>;
   /** Reserves memory until the response is sent. Throws if there is none left. */
   reserve(bytes: number): void;
 }

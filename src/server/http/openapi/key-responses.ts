@@ -78,4 +78,8 @@ const change = shape({ type: oneOf("put", "delete"), ...KEY, ...RECORD, previous
   "previous",
 ]);
 
-export const changes = titled("Changes", shape({ revision, changes: listOf(change), more: boolean }, ["more"]));
+const current = about("The changes are a page of the keys that exist. The last page lacks `more`.", boolean);
+export const changes = titled(
+  "Changes",
+  shape({ revision, changes: listOf(change), current, more: boolean }, ["current", "more"]),
+);
