@@ -72,6 +72,7 @@ export const CI_SUITES: readonly Suite[] = [
     "chart/{subchart,argo-cd,notes,kustomizations,demo}",
     "monitoring/{rules,faults,panels,chart}",
     "tools/*",
+    "docs/other-languages/use",
   ),
   long("compose", "docker/compose"),
   {

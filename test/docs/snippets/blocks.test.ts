@@ -7,14 +7,16 @@ import { checkShell } from "./check-shell.ts";
 
 const CHECKS: Readonly<Record<string, (code: string) => unknown>> = {
   sh: checkShell,
+  // A script to save as a file. Unlike `sh`, it need not survive being pasted into a terminal.
+  bash: checkShell,
   yaml: (code) => checkData(load(code) as object),
   json: (code) => checkData(JSON.parse(code)),
   js: (code) => formatted("snippet.mjs", code),
   // types.long.test.ts also compiles these.
   ts: (code) => formatted("snippet.mts", code),
 };
-/** Output, diagrams (the site's test draws them), and code for etcd's clients. */
-const UNCHECKED = new Set(["text", "mermaid", "hcl"]);
+/** Output, diagrams (the site's test draws them), code for etcd's clients, and Python (its guide's tests run it). */
+const UNCHECKED = new Set(["text", "mermaid", "hcl", "python"]);
 
 async function check(language: string, code: string): Promise<void> {
   if (UNCHECKED.has(language)) return;

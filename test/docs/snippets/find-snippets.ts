@@ -3,7 +3,7 @@ import { type Block, BLOCKS } from "./blocks.ts";
 const GUIDES = /^(README|site\/home|docs\/(tutorials|how-to|reference|explanation)|tools)/;
 /** These pages have tests of their own, and so have the examples. */
 const TESTED_ELSEWHERE =
-  /\/(client|spread-work|http-api|testing|embedded|bank|state-machines|when-things-go-wrong)\.md$/;
+  /\/(client|other-languages|spread-work|http-api|testing|embedded|bank|state-machines|when-things-go-wrong)\.md$/;
 /** These pages are about members that the reader starts on other machines. */
 const OTHER_CLUSTERS =
   /\/(run-members|membership|replace-etcd|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
