@@ -78,6 +78,7 @@ it("a guide that writes a service's data directory says who must own it, and whe
   expect(sections.length).toBeGreaterThanOrEqual(5);
   for (const section of sections) {
     expect(section).toContain("#who-owns-the-files");
-    expect(section).toMatch(/exited\swith\s0/);
+    // A restore or an import that has failed keeps its member from starting.
+    if (section.includes("synod recover --")) expect(section).toMatch(/exited\swith\s0/);
   }
 });

@@ -32,8 +32,6 @@ const WAIT_FRACTION = 1 / 3;
 /** Below the timeouts of common proxies and HTTP clients, which begin at 30 s. */
 const MAX_WAIT_MS = 25_000;
 const WAITING = new SynodError("SYNOD_ERR_WAITING");
-const LOST = "The key of the lock was deleted, or its lease has ended.";
-const ID_IN_USE = "Another caller uses this id, or somebody has deleted its key. Begin again with a new random id.";
 
 interface Place {
   readonly key: string;
@@ -104,7 +102,7 @@ export class HttpContender {
     });
     const answer = entry.isFirst ? "holds" : await (waits === null ? this.#turn(token) : this.#wait(entry, waits));
     if (answer === "holds") return { key: this.#place.key, lease: leaseToText(this.#place.lease), token, ttlMs };
-    if (answer === "gone") throw new SynodError("SYNOD_ERR_LOCK_LOST", LOST);
+    if (answer === "gone") throw placeLost();
     if (waits !== null) throw WAITING;
     await this.#revoke();
     throw new SynodError("SYNOD_ERR_LOCK_HELD");
@@ -112,7 +110,7 @@ export class HttpContender {
 
   async renew(token: number): Promise<{ readonly ttlMs: number }> {
     const renewed = await this.#renew();
-    if (renewed?.createRevision !== token) throw new SynodError("SYNOD_ERR_LOCK_LOST", LOST);
+    if (renewed?.createRevision !== token) throw placeLost();
     return { ttlMs: renewed.ttlMs };
   }
 
@@ -127,14 +125,16 @@ export class HttpContender {
     if (onlyIfFree && (await isTaken(reader, wanted)) && (await this.#read()) === null)
       throw new SynodError("SYNOD_ERR_LOCK_HELD");
     await refuseBesideLock(reader, wanted);
-    const transaction = joinTransaction(wanted, { key: this.#key, value, lease: this.#place.lease, ttlMs });
+    const join = joinTransaction(wanted, { key: this.#key, value, lease: this.#place.lease, ttlMs });
+    const transaction = { ...join, failure: [{ ...getQuery(this.#key), only: "count" }] } as const;
     const command = encode({ type: "transaction", transaction, retry: NO_RETRY });
     const result = await write(this.#service, command, "transaction").catch((error: SynodError) => {
-      throw error.code === "SYNOD_ERR_LEASE_EXISTS" ? new SynodError(error.code, ID_IN_USE) : error;
+      throw error.code === "SYNOD_ERR_LEASE_EXISTS" ? placeLost() : error;
     });
     if (result.succeeded) return { token: result.revision, ttlMs, isFirst: foundRoom(result, limit) };
+    if ((result.results[0] as RangeResult).count === 0) throw otherLimit(name, limit);
     const entry = await this.#reenter(wanted);
-    if (entry === null) throw otherLimit(name, limit);
+    if (entry === null) throw placeLost();
     return entry;
   }
 
@@ -142,7 +142,7 @@ export class HttpContender {
   async #reenter({ value }: Wanted): Promise<Entry | null> {
     const renewed = await this.#renew();
     if (renewed === null) return null;
-    if (Buffer.compare(renewed.value, value) !== 0) throw new SynodError("SYNOD_ERR_LEASE_EXISTS", ID_IN_USE);
+    if (Buffer.compare(renewed.value, value) !== 0) throw placeLost("Another caller uses this id.");
     return { token: renewed.createRevision, ttlMs: renewed.ttlMs, isFirst: false };
   }
 
@@ -197,7 +197,11 @@ export class HttpContender {
   }
 }
 
+function placeLost(why = "The key of the lock was deleted, or its lease has ended."): SynodError {
+  return new SynodError("SYNOD_ERR_LOCK_LOST", `${why} To take the lock, begin again with a new random id.`);
+}
+
 function unlessEnded(error: SynodError): null {
-  if (error.code === "SYNOD_ERR_NO_SUCH_LEASE") return null;
+  if (error.code === "SYNOD_ERR_NO_SUCH_LEASE" || error.code === "SYNOD_ERR_LEASE_INHERITED") return null;
   throw error;
 }

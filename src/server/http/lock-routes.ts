@@ -43,7 +43,7 @@ const acquisition = object<Acquisition>(
       textLike(/^[!-~]{16,256}$/, "a random id of 16 to 256 characters, such as a UUID"),
     ),
     ttlMs: about(`Default: ${DEFAULT_TTL_MS}.`, ttl),
-    value: about("What others see of the holder, such as its address.", JSON_NOTATION.bytes),
+    value: JSON_NOTATION.bytes,
     limit: about("How many may hold the lock at once. Default: 1.", holderLimit),
     wait: about("Whether to wait if the lock is taken. Default: true if there is an `id`.", boolean),
   },

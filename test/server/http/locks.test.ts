@@ -100,9 +100,10 @@ it.each<[string, (site: Started, lock: Answer) => Promise<unknown>]>([
   ["its key is deleted", ({ client }, { key }) => client.delete(key)],
   ["its key is overwritten", ({ client }, { key }) => client.put(key, "", { ownKeys: true })],
   ["its lease is revoked", ({ client }, { lease }) => client.revokeLease(lease)],
-])("renews no lock, and ends the wait for one, if %s", async (_name, harm) => {
+])("renews no lock, and ends the wait for one, if %s", async (name, harm) => {
   const site = await start();
-  const lock = await post(site, "acquire", waiter());
+  const request = waiter();
+  const lock = await post(site, "acquire", request);
   const waiting = post(site, "acquire", waiter());
   await queued(site, 2);
   const { items } = await site.client.range("job/", { ownKeys: true });
@@ -111,6 +112,9 @@ it.each<[string, (site: Started, lock: Answer) => Promise<unknown>]>([
   expect(await waiting).toMatchObject({ status: 412, code: "SYNOD_ERR_LOCK_LOST" });
   await harm(site, lock);
   expect(await post(site, "renew", held(lock))).toMatchObject({ status: 412, code: "SYNOD_ERR_LOCK_LOST" });
+  // Only the end of the lease frees the id for a new place.
+  const again = name.includes("lease") ? { token: expect.toSatisfy((token) => token > lock.token) } : { status: 412 };
+  expect(await post(site, "acquire", request)).toMatchObject(again);
 });
 
 it("neither renews nor releases a later lock with the same id", async () => {
@@ -129,7 +133,7 @@ it("refuses a second caller with the same id and another value", async () => {
   const site = await start();
   const request = waiter({ value: "one" });
   await post(site, "acquire", request);
-  expect(await post(site, "acquire", { ...request, value: "two" })).toMatchObject({ code: "SYNOD_ERR_LEASE_EXISTS" });
+  expect(await post(site, "acquire", { ...request, value: "two" })).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
 });
 
 it("shares a semaphore with the client, and refuses another limit", async () => {
