@@ -15,6 +15,40 @@ export const COORDINATION: readonly Plant[] = [
     ],
   },
   {
+    name: "turn-comes-too-early",
+    rule: "23",
+    mistake: "A member's queue makes one contender too many a holder.",
+    patches: [
+      {
+        file: "store/member/locks/lock-queue.ts",
+        replace: "this.#holders.size < this.#limit",
+        by: "this.#holders.size <= this.#limit",
+      },
+    ],
+  },
+  {
+    name: "lagging-member-denies-a-key",
+    rule: "23",
+    mistake: "A member that has not applied a contender's join says that its key is gone.",
+    patches: [
+      { file: "store/member/locks/lock-queue.ts", replace: "if (token > this.#knownThrough) return null;", by: "" },
+    ],
+  },
+  {
+    name: "next-holder-is-not-woken",
+    rule: "23",
+    mistake: "A member makes the next contender a holder, and does not answer its request.",
+    patches: [{ file: "store/member/locks/lock-queue.ts", replace: "this.#answer(next.key);", by: "" }],
+  },
+  {
+    name: "ended-queue-keeps-its-waiters",
+    rule: "23",
+    mistake: "A member drops a queue whose watch has ended, and does not send its waiters elsewhere.",
+    patches: [
+      { file: "store/member/locks/lock-queue.ts", replace: "reader.ended(error);", by: "void [reader, error];" },
+    ],
+  },
+  {
     name: "slow-reader-misses-changes",
     rule: "24",
     mistake: "A watch whose reader was slow continues after the changes that the reader could not take.",

@@ -353,6 +353,16 @@ export const TRACES: readonly Trace[] = [
     plants: ["guard-always-holds"],
   },
   {
+    rule: "23",
+    trace: "Contenders wait for their turn on members that lag, restart or lose their leader.",
+    plants: [
+      "turn-comes-too-early",
+      "lagging-member-denies-a-key",
+      "next-holder-is-not-woken",
+      "ended-queue-keeps-its-waiters",
+    ],
+  },
+  {
     rule: "24",
     trace: "A reader is too slow for the changes, and then goes on.",
     plants: ["slow-reader-misses-changes"],

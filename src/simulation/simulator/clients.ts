@@ -10,16 +10,16 @@ import { encodeCommand, NO_RETRY, type RetryToken } from "../../store/commands.t
 import { keyFromText } from "../../store/key.ts";
 import type { Result } from "../../store/results.ts";
 import type { QueryResult } from "../../store/queries.ts";
+import { startContender } from "./coordination/contender.ts";
 import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
 import { startLockHolder } from "./coordination/lock-holder.ts";
 import { Tenant } from "./coordination/tenant.ts";
-import { Watcher } from "./coordination/watcher.ts";
+import { Watcher, type WatcherDeps } from "./coordination/watcher.ts";
 import type { Plan } from "./plan.ts";
 import { SessionWriter } from "./session-writer.ts";
 import type { World } from "./world.ts";
 import type { StoreComputer } from "./store-program.ts";
-import type { ClientDeps } from "./client-deps.ts";
 import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 
 export interface ClientOptions {
@@ -78,7 +78,7 @@ export class Clients {
 
   /** Operations without an outcome so far. */
   get open(): number {
-    return this.#open;
+    return this.#open + this.journal.openTurns;
   }
 
   /**
@@ -129,14 +129,16 @@ export class Clients {
     for (; count > 0; count--) {
       new Coordinator(deps, count);
       startLockHolder(deps, count);
-      new Watcher(
-        { ...deps, watch: (...args) => this.#watch(random.pick(this.#options.computers()), ...args) },
-        this.journal.watched,
-      );
+      new Watcher(deps, this.journal.watched);
     }
   }
 
-  #depsFor(random: SeededRandom): ClientDeps {
+  /** Starts this many additional clients that wait on members for locks. Their lease ids lie above all others. */
+  startContenders(count: number, random: SeededRandom): void {
+    for (; count > 0; count--) startContender(this.#depsFor(random), BigInt(count) * (2n ** 32n + 1n));
+  }
+
+  #depsFor(random: SeededRandom): WatcherDeps {
     const someComputer = (): StoreComputer => random.pick(this.#options.computers());
     return {
       random,
@@ -152,6 +154,7 @@ export class Clients {
         this.#ask<QueryResult | null>(someComputer(), NO_RESULT, done, (member, answer) =>
           member.read((error) => answer(error === null ? member.state.answer(query) : null)),
         ),
+      watch: (...args) => this.#watch(someComputer(), ...args),
       fail: (violation) => this.#world.fail(violation),
     };
   }

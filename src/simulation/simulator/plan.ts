@@ -58,7 +58,7 @@ export const BACKLOG_BYTES = 32 * 1024 * 1024;
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
 export const LAST_SEED = 0xffff_ffff;
 
-/** Only seeds from here on may get tiny internal limits, because many lower seeds are recorded and must not change. */
+/** Only seeds from here on may get tiny bounds or contenders, because many lower seeds are recorded and must not change. */
 export const FIRST_TINY_SEED = 20_000;
 
 /** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
@@ -75,6 +75,8 @@ export interface Plan {
   readonly coordinators: number;
   /** Additional clients that have a principal, and change etcd's users. */
   readonly tenants: number;
+  /** Additional clients that wait on members for a lock or a semaphore. */
+  readonly contenders: number;
   readonly keys: number;
   /** Most values are a few bytes long. One in ten is this long, so that slots differ in size. */
   readonly longValueBytes: number;
@@ -131,6 +133,7 @@ export interface PlanOverrides extends Partial<
     | "sessions"
     | "coordinators"
     | "tenants"
+    | "contenders"
     | "keys"
     | "longValueBytes"
     | "unhealedPartition"
@@ -210,6 +213,7 @@ function drawFastPlan(seed: number): FastPlan {
     sessions: 0,
     coordinators: 0,
     tenants: new SeededRandom(seed ^ 0x428a2f98).pick([0, 0, 2]),
+    contenders: seed >= FIRST_TINY_SEED && seed % 5 === 2 ? 8 : 0,
     keys: random.integer(1, 4),
     sessionPauseMs: 60,
     timeoutMs: random.pick([300, 2_000, 10_000]),

@@ -157,6 +157,7 @@ class Simulation {
     this.#clients.startSessions(this.#plan.sessions, this.#sessionRandom);
     this.#clients.startCoordinators(this.#plan.coordinators, new SeededRandom(this.#options.seed ^ 0x5be0cd19));
     this.#clients.startTenants(this.#plan.tenants, new SeededRandom(this.#options.seed ^ 0x71374491));
+    this.#clients.startContenders(this.#plan.contenders, new SeededRandom(this.#options.seed ^ 0x3956c25b));
     this.#faults.start();
     if (this.#options.update !== undefined) this.#updateOneByOne();
     await this.#world.run(this.#plan.faultPhaseMs);

@@ -16,6 +16,14 @@ it("a run with all kinds of clients chooses every command of the table", async (
   expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES, IN_LIFETIMES]);
 });
 
+it("contenders get their turns in a run with snapshots, compactions and restarts", async () => {
+  const seed = 20_042;
+  expect(drawPlan(seed).contenders).toBeGreaterThan(0);
+  const { reached, faults } = await simulateStore({ seed, drainPromises });
+  expect([...reached.keys()]).toEqual(expect.arrayContaining(["message snapshotChunk", "command compact"]));
+  expect(faults["kill"]).toBeGreaterThan(0);
+});
+
 it("some seeds have all kinds of clients", () => {
   const plans = Array.from({ length: 100 }, (_, index) => drawPlan(index));
   expect(plans.some((plan) => Math.min(plan.sessions, plan.coordinators, plan.tenants) > 0)).toBe(true);

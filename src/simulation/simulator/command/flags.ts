@@ -96,6 +96,7 @@ function addPlanOptions(command: Command): void {
       parseNatural,
     )
     .option("--tenants <count>", "number of additional clients that have a principal and change users", parseNatural)
+    .option("--contenders <count>", "number of additional clients that wait for locks", parseNatural)
     .option("--keys <count>", "number of keys", parseCount)
     .option("--rate <count>", "operations per simulated second, all clients together (approximate)", parseCount)
     .option("--long-value <bytes>", "size of one in ten values (default: 300)", parseCount)

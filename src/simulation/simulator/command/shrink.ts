@@ -87,7 +87,7 @@ const nobodyJoins: Step = (seed, overrides) =>
   drawPlan(seed, overrides).spares === 0 ? [] : [{ ...overrides, spares: 0 }];
 
 const without =
-  (what: "sessions" | "coordinators" | "tenants"): Step =>
+  (what: "sessions" | "coordinators" | "tenants" | "contenders"): Step =>
   (seed, overrides) =>
     drawPlan(seed, overrides)[what] === 0 ? [] : [{ ...overrides, [what]: 0 }];
 
@@ -103,6 +103,7 @@ const STEPS: readonly Step[] = [
   without("sessions"),
   without("coordinators"),
   without("tenants"),
+  without("contenders"),
   fewer("size", 5),
   fewer("clients", 5),
   fewer("sessions", 2),

@@ -14,6 +14,7 @@ import { withoutRecords } from "../../../store/transactions/result-codec.ts";
 import type { TransactionResult } from "../../../store/transactions/transaction.ts";
 import { withoutEtcdPrincipal } from "../../../store/etcd-users/etcd-principal.ts";
 import type { Grant } from "../../../store/leases/lease-table.ts";
+import { expectRightTurn } from "./contender.ts";
 import { GUARDED_KEY } from "./coordinator.ts";
 import type { Journal, Watched } from "./journal.ts";
 
@@ -50,6 +51,7 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StoreStat
     expectEqual(replay.state.answer({ ...query, revision: result.revision }), result);
   }
   for (const watched of journal.watched) expectAllChanges(replay.state, watched);
+  for (const turn of journal.turns) expectRightTurn(replay.state, turn);
   expectTokensGrow(replay.state);
   const grants = journal.acknowledged.flatMap(({ command, sentMs }) =>
     replay.grantsOf(command).map((grant) => ({ ...grant, sentMs })),

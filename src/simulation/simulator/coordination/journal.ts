@@ -1,3 +1,4 @@
+import type { TurnAnswer } from "../../../store/locks/turn.ts";
 import type { Query, QueryResult } from "../../../store/queries.ts";
 import type { Change, LeaseId } from "../../../store/records.ts";
 import type { Result } from "../../../store/results.ts";
@@ -34,6 +35,10 @@ export interface Renewal {
   readonly sentMs: number;
 }
 
+/** A contender's place in the queue `name`. */
+export type Place = Readonly<{ name: string; limit: number; key: Uint8Array; token: number }>;
+export type Turn = Place & Readonly<{ answer: TurnAnswer; revision: number }>;
+
 /**
  * The requests of a run's coordinators and tenants, with their responses. `check-journal.ts` compares them with the
  * log.
@@ -43,6 +48,9 @@ export class Journal {
   readonly answered: Answered[] = [];
   readonly renewals: Renewal[] = [];
   readonly watched: Watched[] = [];
+  readonly turns: Turn[] = [];
+  /** How many contenders are between their join and their release. */
+  openTurns = 0;
   /** The highest revision in any response so far. */
   #newest = 0;
 
