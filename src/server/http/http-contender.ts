@@ -1,19 +1,10 @@
 import { hash, randomUUID } from "node:crypto";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyReply } from "fastify";
 import { keyOf } from "../../api/bytes.ts";
-import {
-  foundRoom,
-  isTaken,
-  joinTransaction,
-  type LockName,
-  type QueueReader,
-  refuseBesideLock,
-} from "../../api/lock-queue.ts";
+import { foundRoom, isTaken, joinTransaction, type LockName, refuseBesideLock } from "../../api/lock-queue.ts";
 import type { Consistency, Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { Job } from "../../net/scheduler/job.ts";
-import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { NO_RETRY } from "../../store/commands.ts";
 import { leaseFromText, leaseToText } from "../../store/leases/lease-text.ts";
 import { otherLimit, queueName } from "../../store/locks/semaphore-limit.ts";
@@ -24,6 +15,7 @@ import type { KeyRecord, LeaseId, RangeResult } from "../../store/records.ts";
 import { firstBatch } from "../service/first-batch.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import { encode, write } from "./commands.ts";
+import { readerOf } from "./response-context.ts";
 import type { StreamPool } from "./stream-pool.ts";
 import type { OpenWatch } from "./watch-stream.ts";
 
@@ -62,16 +54,6 @@ export function leaseOfPlace(key: string): LeaseId {
   return lease;
 }
 
-export function readerOf({ client, socket }: FastifyRequest, consistency: Consistency = "linearizable"): QueueReader {
-  return {
-    read: (query) =>
-      new Promise((resolve, reject) => {
-        const done = (page: object): void => (page instanceof SynodError ? reject(page) : resolve(page as RangeResult));
-        client.service.read(query, consistency, done, new Job(taskQueueOf(socket)));
-      }),
-  };
-}
-
 /**
  * One HTTP request about a caller's place in a lock's queue. The member keeps nothing between two requests, and renews
  * only once for each, because it cannot tell whether the caller is frozen.
@@ -96,7 +78,7 @@ export class HttpContender {
     const isRepeat = (await this.#read("local")) !== null;
     const entry = (isRepeat ? await this.#reenter(wanted) : null) ?? (await this.#join(wanted, waits === null));
     const { token, ttlMs } = entry;
-    await refuseBesideLock(readerOf(this.#reply.request), wanted).catch(async (error: SynodError) => {
+    await refuseBesideLock(readerOf(this.#reply), wanted).catch(async (error: SynodError) => {
       if (error.code === "SYNOD_ERR_OTHER_LIMIT") await this.#revoke();
       throw error;
     });
@@ -121,7 +103,7 @@ export class HttpContender {
 
   async #join(wanted: Wanted, onlyIfFree: boolean): Promise<Entry> {
     const { name, limit, ttlMs, value } = wanted;
-    const reader = readerOf(this.#reply.request);
+    const reader = readerOf(this.#reply);
     if (onlyIfFree && (await isTaken(reader, wanted)) && (await this.#read()) === null)
       throw new SynodError("SYNOD_ERR_LOCK_HELD");
     await refuseBesideLock(reader, wanted);
@@ -164,7 +146,7 @@ export class HttpContender {
 
   /** The key's record, if it is on its lease. */
   async #read(consistency?: Consistency): Promise<KeyRecord | null> {
-    const [record] = (await readerOf(this.#reply.request, consistency).read(getQuery(this.#key))).items;
+    const [record] = (await readerOf(this.#reply, consistency).read(getQuery(this.#key))).items;
     return record?.lease === this.#place.lease ? record : null;
   }
 

@@ -17,11 +17,12 @@ import {
 } from "../../base/input/checks.ts";
 import { keyToText } from "../../store/key.ts";
 import { leaseToText } from "../../store/leases/lease-text.ts";
-import { HttpContender, leaseOfPlace, placeOf, readerOf } from "./http-contender.ts";
+import { HttpContender, leaseOfPlace, placeOf } from "./http-contender.ts";
 import { JSON_NOTATION } from "./json-body.ts";
 import { heldLock, lockHolder } from "./openapi/key-responses.ts";
 import { base64 } from "./record-documents.ts";
 import { keyIn, utf8Bytes } from "./parameters.ts";
+import { readerOf } from "./response-context.ts";
 import { type Route, route } from "./routes.ts";
 import type { StreamPool } from "./stream-pool.ts";
 import type { OpenWatch } from "./watch-stream.ts";
@@ -106,9 +107,9 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       access: "client",
       query: NAME,
       responds: lockHolder,
-      handler: async ({ name }, request) => {
+      handler: async ({ name }, _request, reply) => {
         if (name === undefined) throw badRequest("Give the name of the lock, as in ?name=billing.");
-        const { holder } = await readHolder(readerOf(request), name);
+        const { holder } = await readHolder(readerOf(reply), name);
         if (holder === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND", "Nobody holds this lock.");
         const { key, lease, createRevision: token, value } = holder;
         return { key: keyToText(key), lease: leaseToText(lease), token, value: base64(value) };

@@ -1,11 +1,7 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import type { FastifyReply } from "fastify";
 import { resultLost } from "../../api/refusal.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { limitError } from "../../base/limit-errors.ts";
-import { Job } from "../../net/scheduler/job.ts";
-import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
-import type { RangeItem, RangeResult } from "../../store/records.ts";
+import type { RangeItem } from "../../store/records.ts";
 import {
   findRecords,
   lacksRecords,
@@ -20,7 +16,7 @@ import {
   stepAt,
   type Transaction,
 } from "../../store/transactions/transaction.ts";
-import { type ChunkContext, memberHistory } from "../service/range-chunks.ts";
+import { memberHistory } from "../service/range-chunks.ts";
 import {
   type Cursors,
   cursorsIn,
@@ -29,6 +25,7 @@ import {
   resultDocument,
   transactionDocument,
 } from "./record-documents.ts";
+import { contextOf } from "./response-context.ts";
 import { written } from "./written.ts";
 
 /** Returns the JSON of a transaction's result. If that lacks records, it streams the whole result instead. */
@@ -62,28 +59,6 @@ async function stream(reply: FastifyReply, transaction: Transaction, bare: Outco
     if (!reply.sent) throw resultLost(bare, error);
     reply.raw.destroy();
   }
-}
-
-/** Lets a response read ranges in chunks, with the permissions and the memory of its client. */
-export function contextOf({ request: { account, client, socket } }: FastifyReply): ChunkContext & Disposable {
-  const job = new Job(taskQueueOf(socket));
-  let reserved = 0;
-  return {
-    job,
-    account,
-    readAndConvert: (query, consistency, convert) =>
-      new Promise((resolve, reject) => {
-        const done = (page: object): void =>
-          page instanceof SynodError ? reject(page) : resolve(convert(page as RangeResult));
-        client.service.read(query, consistency, done, job);
-      }),
-    reserve(bytes) {
-      if (!account.admits(bytes)) throw limitError("memory");
-      reserved += bytes;
-      account.charge(bytes);
-    },
-    [Symbol.dispose]: () => account.charge(-reserved),
-  };
 }
 
 /** JSON in pieces. A list holds the text of a chunk of records, and its reader must empty it. */

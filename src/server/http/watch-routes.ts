@@ -10,7 +10,7 @@ import { changes } from "./openapi/key-responses.ts";
 import { decimal, flag, keyIn, utf8Bytes } from "./parameters.ts";
 import { type Given, type Route, route } from "./routes.ts";
 import type { StreamPool } from "./stream-pool.ts";
-import { contextOf } from "./transaction-response.ts";
+import { contextOf } from "./response-context.ts";
 import { type OpenWatch, WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
 const QUERY = {

@@ -58,7 +58,7 @@ export const BACKLOG_BYTES = 32 * 1024 * 1024;
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
 export const LAST_SEED = 0xffff_ffff;
 
-/** Only seeds from here on may get tiny bounds or contenders, because many lower seeds are recorded and must not change. */
+/** Only seeds from here on may get tiny bounds or contenders, because lower seeds are recorded and must not change. */
 export const FIRST_TINY_SEED = 20_000;
 
 /** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
