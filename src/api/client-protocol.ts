@@ -16,7 +16,7 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  *       write   command bytes, as src/store/commands.ts encodes them
  *       read    local u8, query as in query-codec.ts
  *       status  nothing
- *       wait    key bytes, token u53, atOnce u8; begins a watch for the turn of a lock's waiter, see `Waiter`
+ *       wait    key bytes, token u53; begins a watch for the turn of a lock's waiter, see `Waiter`
  *
  * watch-messages.ts describes watches, and replies.ts the replies. An error with id 0 concerns the whole connection,
  * which then closes:
@@ -102,7 +102,7 @@ export function writeStatusRequest(writer: ByteWriter, id: number): void {
 export function writeWatchRequest(writer: ByteWriter, id: number, options: WatchOptions): void {
   const { waiter } = options;
   if (waiter === undefined) writeWatchOptions(writer.u8(WATCH).u32(id), options);
-  else writer.u8(WAIT).u32(id).bytes(waiter.key).u53(waiter.token).u8(Number(waiter.atOnce));
+  else writer.u8(WAIT).u32(id).bytes(waiter.key).u53(waiter.token);
 }
 
 /** `id` is the id of the watch to end. */
@@ -125,7 +125,7 @@ export function readRequest(reader: ByteReader): Request {
     case WATCH:
       return { op: "watch", id, watch: readWatchOptions(reader) };
     case WAIT:
-      return { op: "wait", id, key: reader.bytes(), token: reader.u53(), atOnce: reader.boolean() };
+      return { op: "wait", id, key: reader.bytes(), token: reader.u53() };
     case UNWATCH:
       return { op: "unwatch", id };
     default:

@@ -1,11 +1,14 @@
 // The reads and writes of a lock's queue that the client and the HTTP API have in common.
-import { oneKey } from "../store/key-range.ts";
-import { lockNameOf, queueRange } from "../store/locks/lock-keys.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { oneKey, rangeAfter } from "../store/key-range.ts";
+import { lockNameOf, pastDirectory, queueRange } from "../store/locks/lock-keys.ts";
+import { partOf } from "../store/locks/recipe-names.ts";
 import { noOtherSemaphore, otherLimit, queueName } from "../store/locks/semaphore-limit.ts";
 import { getQuery, type Query } from "../store/queries.ts";
 import type { LeaseId, RangeItem, RangeResult } from "../store/records.ts";
 import type { Compare, Transaction, TransactionResult } from "../store/transactions/transaction.ts";
-import { pagesOf } from "./pages.ts";
+
+const PAGE_KEYS = 1_000;
 
 export interface QueueReader {
   /** Aborted if later reads would go to another cluster. */
@@ -33,22 +36,31 @@ export function contendersIn(items: readonly RangeItem[], name: string): RangeIt
   return contenders.sort((left, right) => left.createRevision - right.createRevision);
 }
 
-/** Reads at least the first `count` contenders of a lock, in order and without values. */
+/** Reads the first `count` contenders of a lock, in order and without values. */
 export async function readQueue(
   reader: QueueReader,
   name: string,
   count = 1,
 ): Promise<{ readonly revision: number; readonly queue: readonly RangeItem[] }> {
   const range = { ...queueRange(name), only: "keys", leasedOnly: true } as const;
-  const order = { by: "createRevision", descending: false } as const;
-  const { revision, items, more } = await reader.read({ ...range, type: "range", revision: 0, limit: count, order });
-  const queue = contendersIn(items, name);
+  const [query, order] = [
+    { ...range, type: "range" },
+    { by: "createRevision", descending: false },
+  ] as const;
+  const { revision, items, more } = await reader.read({ ...query, revision: 0, limit: count, order });
+  let queue = contendersIn(items, name);
   if (!more || queue.length === count) return { revision, queue };
-  // The page held leased keys that are not contenders. A range cannot filter those out, so read all of it.
-  const found: RangeItem[] = [];
-  for await (const page of pagesOf(reader, { ...range, revision }, reader.read))
-    found.push(...contendersIn(page.items, name));
-  return { revision, queue: contendersIn(found, name) };
+  // The page held leased keys that are not contenders. A range cannot filter those out, so read all of it. Keep no page
+  // while the next is read, because a member may do this for many requests at once.
+  const { clusterLeft } = reader;
+  const take = (page: RangeResult): Uint8Array | null => {
+    queue = contendersIn([...queue, ...page.items], name).slice(0, count);
+    return page.more ? pastDirectory(range, rangeAfter(range, page.items.at(-1)?.key).start) : null;
+  };
+  queue = [];
+  for (let start: Uint8Array | null = range.start; start !== null; clusterLeft?.throwIfAborted())
+    start = await reader.read({ ...query, start, revision, limit: PAGE_KEYS }).then(take);
+  return { revision, queue };
 }
 
 /** Reads the key of a lock's holder, with its value. `revision` is the store's revision at the time of the read. */
@@ -65,6 +77,12 @@ export async function isTaken(reader: QueueReader, { name, limit }: LockName): P
   return (await readQueue(reader, queueName(name, limit), limit)).queue.length >= limit;
 }
 
+/** Whether the contender with this token holds the lock. Unlike a wait, this needs no watch, but scans the queue. */
+export async function hasTurn(reader: QueueReader, { name, limit }: LockName, token: number): Promise<boolean> {
+  const { queue } = await readQueue(reader, queueName(name, limit), limit);
+  return queue.slice(0, limit).some(({ createRevision }) => createRevision === token);
+}
+
 /**
  * Throws if a semaphore's name is in use as a plain lock. That takes a read, because no transaction condition can tell
  * a lock's keys from data. Call it before the join, so that a wrong call does not turn the lock's users away. Call it
@@ -76,6 +94,7 @@ export async function refuseBesideLock(reader: QueueReader, { name, limit }: Loc
 
 /** Creates a contender's key. It fails if the key exists, or if others use the name with another limit. */
 export function joinTransaction({ name, limit }: LockName, put: NewKey): Transaction {
+  if (partOf(name)?.kind === "limit") throw badRequest(`The name ${JSON.stringify(name)} is reserved for a semaphore.`);
   const queue = { ...queueRange(queueName(name, limit)), leasedOnly: true } as const;
   return {
     compares: [createdAt(put.key, 0), ...noOtherSemaphore(name, limit)],

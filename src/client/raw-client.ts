@@ -133,8 +133,8 @@ export class RawClient implements CoordinationClient {
     signal.throwIfAborted();
   }
 
-  async untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer> {
-    const request = { ...turnRequest(keyOf(key), token, atOnce), previous: false };
+  async untilTurn(key: string, token: number, signal: AbortSignal): Promise<TurnAnswer> {
+    const request = { ...turnRequest(keyOf(key), token), previous: false };
     let subscription: Subscription | undefined;
     const answer = new Promise<TurnAnswer>((resolve, failed) => {
       const changes = (batch: ChangeBatch): void => resolve(answerOf(batch));

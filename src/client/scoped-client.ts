@@ -38,7 +38,7 @@ import { inSpan, trace, traceCall } from "./error-context.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";
-import { pagesOf } from "../api/pages.ts";
+import { pagesOf } from "./values/pages.ts";
 import { transact, type TransactionResult } from "./values/transaction.ts";
 import { update } from "./values/update.ts";
 import { type Mirror, startMirror } from "./watches/mirror.ts";

@@ -1,10 +1,11 @@
+import { hasCode } from "../base/errors/synod-error.ts";
 import Long from "long";
 import { LIMITS } from "../base/limits.ts";
 import type { Fork } from "../engine/state/commands.ts";
 import { type Alarm, ALARM_KINDS } from "../store/alarms.ts";
 import { Code } from "../net/grpc/call.ts";
 import type { CallContext } from "./call-context.ts";
-import { EtcdError, hasCode } from "./errors.ts";
+import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { unary } from "./method.ts";
 import { AlarmAction, AlarmType } from "./proto/maintenance.ts";

@@ -3,7 +3,7 @@ import type { LeaseId } from "../store/records.ts";
 import { chargedWatch } from "../server/http/charged-watch.ts";
 import type { Consistency, Query, QueryResult, Service, WriteOutcome } from "../api/service.ts";
 import type { Watch, WatchReader, WatchRequest } from "../store/watch-types.ts";
-import { SynodError } from "../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../base/errors/synod-error.ts";
 import { type Call, Code } from "../net/grpc/call.ts";
 import type { Account } from "../net/memory-accounting/accounting.ts";
 import { Job } from "../net/scheduler/job.ts";
@@ -15,7 +15,7 @@ import type { Transaction } from "../store/transactions/transaction.ts";
 import { type EtcdPrincipal, withEtcdPrincipal } from "../store/etcd-users/etcd-principal.ts";
 import { AuthError } from "./users/auth-error.ts";
 import { CallAuth } from "./users/call-auth.ts";
-import { EtcdError, hasCode } from "./errors.ts";
+import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { exceedsQuota, refuseOverQuota } from "./quota.ts";
 

@@ -93,7 +93,3 @@ export function toEtcdError(error: unknown): EtcdError | null {
   if (status === 401 || status === 403) return etcdError("permission denied");
   return new EtcdError(status >= 500 ? Code.unavailable : Code.invalidArgument, `${error.code}: ${error.message}`);
 }
-
-export function hasCode(error: unknown, code: ErrorCode): error is SynodError {
-  return error instanceof SynodError && error.code === code;
-}

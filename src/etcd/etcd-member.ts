@@ -1,3 +1,4 @@
+import { hasCode } from "../base/errors/synod-error.ts";
 import Long from "long";
 import type { Health } from "../api/types.ts";
 import type { Call } from "../net/grpc/call.ts";
@@ -11,7 +12,6 @@ import type { Passwords } from "./users/passwords.ts";
 import { type AppliedPassword, RootPassword } from "./users/root-password.ts";
 import type { Tokens } from "./users/tokens.ts";
 import { WatchGuard } from "./users/watch-guard.ts";
-import { hasCode } from "./errors.ts";
 import { EtcdMetrics, type EtcdSample } from "./metrics/etcd-metrics.ts";
 import { shareScrapes } from "../server/metrics/shared-scrapes.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";

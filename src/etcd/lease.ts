@@ -1,3 +1,4 @@
+import { hasCode } from "../base/errors/synod-error.ts";
 import type Long from "long";
 import type { Type } from "protobufjs";
 import { randomNonce, randomLeaseId } from "../api/random-ids.ts";
@@ -6,7 +7,7 @@ import { NO_RETRY } from "../store/commands.ts";
 import { ALL_KEYS } from "../store/key-range.ts";
 import type { LeaseStatus } from "../store/queries.ts";
 import { type LeaseId, NO_LEASE } from "../store/records.ts";
-import { etcdError, hasCode } from "./errors.ts";
+import { etcdError } from "./errors.ts";
 import { duplexStream, fail, type Method, type Stream, unary } from "./method.ts";
 import { fromLeaseId, toCount, toLeaseId } from "./proto/integers.ts";
 import { encode, messageType } from "./proto/schema.ts";

@@ -1,3 +1,4 @@
+import { hasCode } from "../base/errors/synod-error.ts";
 import type { Socket } from "node:net";
 import type { Service } from "../api/service.ts";
 import { type CallHandler, type CallListener, Code } from "../net/grpc/call.ts";
@@ -7,7 +8,7 @@ import { AUTH_METHODS } from "./users/methods.ts";
 import { CLUSTER_METHODS } from "./members/methods.ts";
 import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
-import { EtcdError, hasCode } from "./errors.ts";
+import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { EXPORT_METHODS } from "./snapshot-and-hash.ts";
 import { KV_METHODS } from "./kv/methods.ts";

@@ -83,8 +83,6 @@ export interface Waiter {
   readonly token: number;
   /** Which keys of the range contend. For etcd's clients all do. */
   readonly contenders: "lockKeys" | "allKeys";
-  /** The member answers also if the turn has not come. */
-  readonly atOnce: boolean;
 }
 
 /** Without `from`, a watch begins with the next change that the member applies. */

@@ -19,6 +19,15 @@ it("a registration that gets no watch keeps its lease, and still restores its ke
   await expect.poll(() => client.get("a")).toMatchObject({ lease });
 });
 
+it.each([{}, { waitMs: 0 }])(
+  "a free lock with another lock under its name needs no watch, with %j",
+  async (options) => {
+    const { client, service } = await start();
+    vi.spyOn(service, "watch").mockImplementation(refuse);
+    expect(await client.withLock("a/b", () => client.withLock("a", () => "held", options))).toBe("held");
+  },
+);
+
 it("a mirror at the quota warns at once, is not current, and catches up when there is room", async () => {
   const { client, service, warnings } = await start();
   const watches = vi.spyOn(service, "watch").mockImplementation(refuse);

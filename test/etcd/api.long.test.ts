@@ -237,6 +237,24 @@ describe("leases, locks and elections", () => {
     expect(await next).toMatchObject({ key: "lock/d", header: { revision } });
   });
 
+  test("a call that ends late leaves the place to its repeat, and a repeat can give it up", async () => {
+    for (const id of [14, 15, 16]) await grant(id);
+    const name = bytes("again");
+    const versionOf = async (key: string) => (await client.call("KV/Range", { key: bytes(key) })).kvs?.[0]?.version;
+    const waitFor = async (lease: number, version: number) => {
+      const call = client.open("Lock/Lock");
+      call.send({ name, lease });
+      await expect.poll(() => versionOf(`again/${lease.toString(16)}`)).toBe(version);
+      return call;
+    };
+    await client.call("Lock/Lock", { name, lease: 14 });
+    const [late, repeat] = [await waitFor(15, 1), await waitFor(15, 2)];
+    for (const call of [late, await waitFor(16, 1), await waitFor(16, 2)]) call.cancel();
+    await expect.poll(() => versionOf("again/10")).toBeUndefined();
+    await client.call("Lock/Unlock", { key: bytes("again/e") });
+    expect([(await repeat.next()).key, await versionOf("again/f")]).toEqual(["again/f", 2]);
+  });
+
   test("an observer sees each leader and each proclaimed value", async () => {
     for (const id of [20, 21]) await grant(id);
     const name = bytes("vote");

@@ -3,7 +3,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator, Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../../client/values/pages.ts";
 import { readBackup } from "../archive/backup-location.ts";
 import { isNotCovered } from "../archive/choose-point.ts";
 import { type PointFlags, pointOf } from "../restore/point-flags.ts";

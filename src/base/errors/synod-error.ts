@@ -68,3 +68,7 @@ export class SynodError extends Error {
 export function asSentence(text: string): string {
   return text.endsWith(".") ? text : `${text}.`;
 }
+
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is SynodError {
+  return error instanceof SynodError && codes.includes(error.code);
+}

@@ -5,7 +5,7 @@ import { reading } from "../../backup/files/local-files.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import { printExport } from "./export.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../../client/values/pages.ts";
 import { ALL_KEYS } from "../../store/key-range.ts";
 import type { QueryResult } from "../../store/queries.ts";
 import type { RangeResult } from "../../store/records.ts";

@@ -2,7 +2,7 @@ import { rangeOf } from "../../api/bytes.ts";
 import { endLine, pairLine } from "../../backup/export/format.ts";
 import { pairsOf, type ReadTtls } from "../../backup/export/key-lines.ts";
 import { count } from "../../base/text/printable.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../../client/values/pages.ts";
 import type { RangeResult } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
 import { writeOrFail } from "../output.ts";

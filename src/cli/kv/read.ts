@@ -4,7 +4,7 @@ import { writeOutput } from "../output.ts";
 import { printable, printableJson, showBytes } from "../../base/text/printable.ts";
 import { keyOf, rangeOf } from "../../api/bytes.ts";
 import type { ReadOptions } from "../../client/options.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../../client/values/pages.ts";
 import { itemDocument } from "../../server/http/record-documents.ts";
 import { getQuery } from "../../store/queries.ts";
 import type { KeyRecord, RangeItem } from "../../store/records.ts";

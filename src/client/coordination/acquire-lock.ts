@@ -1,4 +1,4 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
 import { badRequest, boolean } from "../../base/input/checks.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
@@ -121,7 +121,8 @@ async function untilFirst(
     if (!isFirst) wait.entered();
     while (!isFirst) {
       try {
-        isFirst = await untilSuccess(retries, () => contender.untilFirst(signal));
+        await untilSuccess(retries, () => contender.untilFirst(signal));
+        isFirst = true;
       } catch (error) {
         if (!isDenial(error)) throw error;
         // Keep the place through a gap in the access rules, as long as a holder keeps its lock.
@@ -175,10 +176,7 @@ function renewWhileGate(context: LeaseContext, options: LeaseOptions): Gate {
  * an attempt with an unknown outcome granted the lease, and somebody has deleted the key since.
  */
 function isLoss(error: unknown): boolean {
-  return (
-    error instanceof SynodError &&
-    ["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE", "SYNOD_ERR_LEASE_EXISTS"].includes(error.code)
-  );
+  return hasCode(error, "SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE", "SYNOD_ERR_LEASE_EXISTS");
 }
 
 /** The timeout for an acquisition, and the error to throw when it expires. */

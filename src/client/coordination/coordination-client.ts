@@ -37,7 +37,7 @@ export interface CoordinationClient {
    */
   untilChanged(range: RangeName, after: number, signal: AbortSignal, maxGapMs?: number): Promise<void>;
   /** Waits on a member until the contender with this key and token holds its lock. Rejects with the signal's reason. */
-  untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer>;
+  untilTurn(key: string, token: number, signal: AbortSignal): Promise<TurnAnswer>;
 }
 
 export function queueReader(client: CoordinationClient, options: CallOptions): QueueReader {

@@ -4,7 +4,7 @@ import { pause } from "../../base/time/clock.ts";
 import type { LeaseId, RangeItem } from "../../store/records.ts";
 import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../values/pages.ts";
 import { LiveChanges } from "../watches/live-changes.ts";
 import { assign } from "./partition-assignment.ts";
 import { lockNameOf } from "../../store/locks/lock-keys.ts";

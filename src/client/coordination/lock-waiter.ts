@@ -2,12 +2,13 @@ import { keyOf, valueOf } from "../../api/bytes.ts";
 import {
   createdAt,
   foundRoom,
+  hasTurn,
   isTaken,
   joinTransaction,
   type LockName,
   refuseBesideLock,
 } from "../../api/lock-queue.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { leaseToText } from "../../store/leases/lease-text.ts";
 import { otherLimit, queueName } from "../../store/locks/semaphore-limit.ts";
@@ -70,17 +71,18 @@ export class Contender {
     }
     if (!shared) lease.granted();
     await refuseBesideLock(reader, this.#options);
-    return isFirst || (onlyIfFree && (await this.untilFirst(signal)));
+    return isFirst || (onlyIfFree && (await hasTurn(reader, this.#options, this.#revision)));
   }
 
-  /**
-   * Resolves with true once it is this contender's turn. With `onlyIfFree`, it does not wait for that. Rejects with
-   * `SYNOD_ERR_LOCK_LOST` if its own key is gone.
-   */
-  async untilFirst(signal: AbortSignal): Promise<boolean> {
-    const answer = await this.#client.untilTurn(this.key, this.#revision, signal, this.#options.onlyIfFree);
-    if (answer !== "gone") return answer === "holds";
-    throw new SynodError("SYNOD_ERR_LOCK_LOST", "This process was waiting for the lock, but its key was deleted.");
+  /** Resolves once it is this contender's turn. Rejects with `SYNOD_ERR_LOCK_LOST` if its own key is gone. */
+  async untilFirst(signal: AbortSignal): Promise<void> {
+    const answer = await this.#client.untilTurn(this.key, this.#revision, signal).catch(async (error: unknown) => {
+      // The lock may be free, because a join also counts the keys of locks under its name.
+      const reader = queueReader(this.#client, { signal });
+      if (!hasCode(error, "SYNOD_ERR_QUOTA") || !(await hasTurn(reader, this.#options, this.#revision))) throw error;
+    });
+    if (answer === "gone")
+      throw new SynodError("SYNOD_ERR_LOCK_LOST", "This process was waiting for the lock, but its key was deleted.");
   }
 
   /** The store's revision if the key is still this contender's, with its create revision and lease. Otherwise null. */

@@ -18,7 +18,7 @@ import type { Scope } from "../scope.ts";
 import { entriesOf, type Entry, entryOf, type Page, pageOf, type View } from "./entry.ts";
 import type { Format } from "./format.ts";
 import { keyBytes } from "./key-text.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "./pages.ts";
 
 /** The result of one step. A `get` has the result of a `range`. `previous` needs `returnPrevious`. */
 export type StepResult<Value = string> =

@@ -2,7 +2,7 @@ import { pause } from "../../base/time/clock.ts";
 import type { Scope } from "../scope.ts";
 import { mayPass, startsOver } from "../until-success.ts";
 import { entriesOf } from "../values/entry.ts";
-import { pagesOf } from "../../api/pages.ts";
+import { pagesOf } from "../values/pages.ts";
 import { type Change, changeOf } from "./change.ts";
 import { LiveChanges, type LiveRequest, type Part } from "./live-changes.ts";
 

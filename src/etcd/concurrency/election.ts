@@ -1,9 +1,10 @@
+import { hasCode } from "../../base/errors/synod-error.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { firstBatch } from "../../server/service/first-batch.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 import type { RangeResult } from "../../store/records.ts";
 import { checkRange } from "../../store/transactions/check.ts";
-import { EtcdError, hasCode } from "../errors.ts";
+import { EtcdError } from "../errors.ts";
 import { keyOf } from "../kv/requests.ts";
 import { keyValue } from "../kv/responses.ts";
 import { type Method, serverStream, unary } from "../method.ts";

@@ -22,6 +22,11 @@ export interface Contender {
   readonly createRevision: number;
 }
 
+interface Joined extends Contender {
+  /** The revision at which this call wrote the key. */
+  readonly modRevision: number;
+}
+
 export function queueOf(name: Uint8Array): KeyRange {
   return keysWithPrefix(Buffer.concat([name, Buffer.from("/")]));
 }
@@ -40,12 +45,16 @@ export async function reachHead(
     : toLeaseId(request.lease);
   const queue = queueOf(request.name);
   const key = Buffer.concat([queue.start, Buffer.from(lease.toString(16))]);
-  const { firstAt, ...contender } = await join(context, queue, { key, lease, value });
+  const { isAlone, ...contender } = await join(context, queue, { key, lease, value });
   try {
-    return { ...contender, lease, revision: firstAt ?? (await untilFirst(context, queue, contender)) };
+    return {
+      ...contender,
+      lease,
+      revision: isAlone ? contender.modRevision : await untilFirst(context, queue, contender),
+    };
   } catch (error) {
-    // Leave the queue. If that fails too, the contender's key is deleted when its lease ends.
-    await leave(context, contender).catch(() => {});
+    // If this fails too, the key is deleted when its lease ends. Do not wait, because the member may be cut off.
+    giveUp(context, queue, contender).catch(() => {});
     throw error;
   }
 }
@@ -63,26 +72,42 @@ export function ifQueued(context: CallContext, contender: Contender, operation: 
   });
 }
 
-/** Creates the key unless it has this value already. `firstAt` is set if the queue has no other key. */
+/**
+ * Leaves the queue, unless the caller has repeated its call. This write can be slow, and must not delete a key with
+ * which the repeat holds the lock. A call that found the key may itself be the late one, so it spares a holder too.
+ */
+async function giveUp(
+  context: CallContext,
+  queue: KeyRange,
+  { key, createRevision, modRevision }: Joined,
+): Promise<void> {
+  const remove = [{ type: "delete", ...oneKey(key), returnPrevious: false }] as const;
+  const isFirst = { ...queue, target: "createRevision", relation: "greater", operand: createRevision - 1 } as const;
+  const unlessFirst = { type: "transaction", compares: [isFirst], success: [], failure: remove } as const;
+  await transact(context, {
+    compares: [{ ...oneKey(key), target: "modRevision", relation: "equal", operand: modRevision }],
+    success: modRevision === createRevision ? remove : [unlessFirst],
+    failure: [],
+  });
+}
+
+/** Writes the key even if it has this value already, which tells `giveUp` of a repeated call. */
 async function join(
   context: CallContext,
   queue: KeyRange,
   put: { readonly key: Uint8Array; readonly lease: LeaseId; readonly value: Uint8Array },
-): Promise<Contender & { readonly firstAt: number | null }> {
-  const { key, value } = put;
-  const reads = [getQuery(key), { type: "range", ...queue, revision: 0, limit: 0, only: "count" }] as const;
-  const { results, revision } = await transact(context, {
-    compares: [{ ...oneKey(key), target: "value", relation: "equal", operand: value }],
-    success: reads,
-    failure: [{ type: "put", ...put, returnPrevious: false }, ...reads],
-  });
-  const [own, all] = results.slice(-2) as readonly RangeResult[];
-  return { key, createRevision: own?.items[0]?.createRevision ?? 0, firstAt: all?.count === 1 ? revision : null };
+): Promise<Joined & { readonly isAlone: boolean }> {
+  const { key } = put;
+  const count = { type: "range", ...queue, revision: 0, limit: 0, only: "count" } as const;
+  const success = [{ type: "put", ...put, returnPrevious: false }, getQuery(key), count] as const;
+  const { results, revision } = await transact(context, { compares: [], success, failure: [] });
+  const [, own, all] = results as readonly RangeResult[];
+  return { key, createRevision: own?.items[0]?.createRevision ?? 0, modRevision: revision, isAlone: all?.count === 1 };
 }
 
 /** Resolves with a revision at which the contender's key exists and is first in the queue. */
 async function untilFirst(context: CallContext, queue: KeyRange, { key, createRevision }: Contender): Promise<number> {
-  const waiter = { key, token: createRevision, contenders: "allKeys", atOnce: false } as const;
+  const waiter = { key, token: createRevision, contenders: "allKeys" } as const;
   const batch = await firstBatch(context, { ...queue, from: null, waiter }, context.signal);
   if (answerOf(batch) === "gone") throw new EtcdError(Code.unknown, "mutex: session is expired");
   return batch.next.revision - 1;

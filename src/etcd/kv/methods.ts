@@ -1,3 +1,4 @@
+import { hasCode } from "../../base/errors/synod-error.ts";
 import Long from "long";
 import { memberHistory } from "../../server/service/range-chunks.ts";
 import { NO_RETRY } from "../../store/commands.ts";
@@ -6,7 +7,7 @@ import { NO_LEASE } from "../../store/records.ts";
 import { countCompares, countOperations } from "../../store/transactions/check.ts";
 import { findRecords } from "../../store/transactions/missing-records.ts";
 import type { Operation, OperationResult } from "../../store/transactions/transaction.ts";
-import { etcdError, hasCode } from "../errors.ts";
+import { etcdError } from "../errors.ts";
 import { type Method, serverStream, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";

@@ -1,8 +1,9 @@
+import { hasCode } from "../../base/errors/synod-error.ts";
 import { isCutShort } from "../../store/read-range.ts";
 import type { RangeResult } from "../../store/records.ts";
 import { Code } from "../../net/grpc/call.ts";
 import type { CallContext } from "../call-context.ts";
-import { EtcdError, hasCode } from "../errors.ts";
+import { EtcdError } from "../errors.ts";
 import { LongResponse, MAX_RESPONSE_BYTES } from "../method.ts";
 import type { RangeRequest } from "../proto/kv.ts";
 import { encode, messageType } from "../proto/schema.ts";

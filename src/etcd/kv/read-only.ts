@@ -1,11 +1,10 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { readWholeRange, reserveItems } from "../../server/service/range-chunks.ts";
 import { rangeAfter } from "../../store/key-range.ts";
 import { isCutShort } from "../../store/read-range.ts";
 import type { RangeItem } from "../../store/records.ts";
 import { holdsFor } from "../../store/transactions/compare.ts";
 import type { Compare, OperationResult, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
-import { hasCode } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
 import { transact } from "./transact.ts";

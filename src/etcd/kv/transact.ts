@@ -1,3 +1,4 @@
+import { hasCode } from "../../base/errors/synod-error.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { memberHistory } from "../../server/service/range-chunks.ts";
 import { NO_RETRY } from "../../store/commands.ts";
@@ -10,7 +11,7 @@ import {
 import { addRecords, lacksRecords, type Outcome } from "../../store/transactions/missing-records.ts";
 import { withoutRecords } from "../../store/transactions/result-codec.ts";
 import type { Operation, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
-import { EtcdError, etcdError, hasCode, toEtcdError } from "../errors.ts";
+import { EtcdError, etcdError, toEtcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 
 /** A transaction that always runs one operation. */

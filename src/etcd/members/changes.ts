@@ -1,3 +1,4 @@
+import { hasCode } from "../../base/errors/synod-error.ts";
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
@@ -5,7 +6,7 @@ import { memberId } from "../../paxos/ids.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { isLearner, type Listed, withEntry } from "./attributes.ts";
 import type { CallContext } from "../call-context.ts";
-import { EtcdError, etcdError, hasCode } from "../errors.ts";
+import { EtcdError, etcdError } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
 import type { Membership } from "../../engine/cluster/membership-interface.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";

@@ -1,8 +1,8 @@
 import Long from "long";
-import type { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, type SynodError } from "../../base/errors/synod-error.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { AuthError } from "../users/auth-error.ts";
-import { EtcdError, hasCode, toEtcdError } from "../errors.ts";
+import { EtcdError, toEtcdError } from "../errors.ts";
 import { duplexStream, fail, type Method, type Stream } from "../method.ts";
 import { encode } from "../proto/schema.ts";
 import type { WatchCreateRequest, WatchStreamRequest } from "../proto/watch.ts";

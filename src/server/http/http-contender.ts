@@ -1,17 +1,28 @@
 import { hash, randomUUID } from "node:crypto";
 import type { FastifyReply } from "fastify";
 import { keyOf } from "../../api/bytes.ts";
-import { foundRoom, isTaken, joinTransaction, type LockName, refuseBesideLock } from "../../api/lock-queue.ts";
-import type { Consistency, Service } from "../../api/service.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import {
+  createdAt,
+  foundRoom,
+  hasTurn,
+  isTaken,
+  joinTransaction,
+  type LockName,
+  type QueueReader,
+  refuseBesideLock,
+} from "../../api/lock-queue.ts";
+import type { Service } from "../../api/service.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { NO_RETRY } from "../../store/commands.ts";
+import { oneKey } from "../../store/key-range.ts";
 import { leaseFromText, leaseToText } from "../../store/leases/lease-text.ts";
 import { otherLimit, queueName } from "../../store/locks/semaphore-limit.ts";
-import { answerOf, type TurnAnswer, turnRequest } from "../../store/locks/turn.ts";
+import { answerOf, turnRequest } from "../../store/locks/turn.ts";
 import { ownKey } from "../../store/own-keys.ts";
 import { getQuery } from "../../store/queries.ts";
 import type { KeyRecord, LeaseId, RangeResult } from "../../store/records.ts";
+import type { Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 import { firstBatch } from "../service/first-batch.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import { encode, write } from "./commands.ts";
@@ -24,6 +35,11 @@ const WAIT_FRACTION = 1 / 3;
 /** Below the timeouts of common proxies and HTTP clients, which begin at 30 s. */
 const MAX_WAIT_MS = 25_000;
 const WAITING = new SynodError("SYNOD_ERR_WAITING");
+const NO_ROOM = new SynodError(
+  "SYNOD_ERR_BUSY",
+  "A request that waits counts as a watch, and this member has no room for another of yours. " +
+    "You keep your place: repeat the request soon, at any member.",
+);
 
 interface Place {
   readonly key: string;
@@ -74,20 +90,20 @@ export class HttpContender {
 
   /** Without `waits`, the caller leaves the queue unless it gets the lock at once. */
   async acquire(wanted: Wanted, waits: StreamPool<OpenWatch> | null): Promise<object> {
-    // The member's own state is only a hint whether this is a repeat. Either way of entering finds out for certain.
-    const isRepeat = (await this.#read("local")) !== null;
-    const entry = (isRepeat ? await this.#reenter(wanted) : null) ?? (await this.#join(wanted, waits === null));
+    const entry = (await this.#reenter(wanted)) ?? (await this.#join(wanted, waits === null));
     const { token, ttlMs } = entry;
-    await refuseBesideLock(readerOf(this.#reply), wanted).catch(async (error: SynodError) => {
-      if (error.code === "SYNOD_ERR_OTHER_LIMIT") await this.#revoke();
+    // Leave the queue only for a reason that held at the join, so that every repeat of the request leaves too.
+    // Otherwise a repeat could be granted the lock, and a slow member could delete its key afterward.
+    const atJoin = this.#readerAt(token);
+    try {
+      await refuseBesideLock(atJoin, wanted);
+      if (!entry.isFirst && waits === null && !(await hasTurn(atJoin, wanted, token))) throw lockHeld();
+    } catch (error) {
+      if (hasCode(error, "SYNOD_ERR_OTHER_LIMIT", "SYNOD_ERR_LOCK_HELD")) await this.release(token);
       throw error;
-    });
-    const answer = entry.isFirst ? "holds" : await (waits === null ? this.#turn(token) : this.#wait(entry, waits));
-    if (answer === "holds") return { key: this.#place.key, lease: leaseToText(this.#place.lease), token, ttlMs };
-    if (answer === "gone") throw placeLost();
-    if (waits !== null) throw WAITING;
-    await this.#revoke();
-    throw new SynodError("SYNOD_ERR_LOCK_HELD");
+    }
+    if (!entry.isFirst && waits !== null) await this.#untilFirst(wanted, entry, waits);
+    return { key: this.#place.key, lease: leaseToText(this.#place.lease), token, ttlMs };
   }
 
   async renew(token: number): Promise<{ readonly ttlMs: number }> {
@@ -96,21 +112,34 @@ export class HttpContender {
     return { ttlMs: renewed.ttlMs };
   }
 
-  /** Checks the token first, so that a late copy of the request ends no later lock with the same id. */
+  /** Only the request that deletes the key revokes the lease, so a late copy ends no later lock with the same id. */
   async release(token: number): Promise<boolean> {
-    return (await this.#read())?.createRevision === token && (await this.#revoke());
+    const [own, { lease: id }] = [oneKey(this.#key), this.#place];
+    const compares = [
+      createdAt(this.#key, token),
+      { ...own, target: "lease", relation: "equal", operand: id },
+    ] as const;
+    const transaction = {
+      compares,
+      success: [{ type: "delete", ...own, returnPrevious: false }],
+      failure: [],
+    } as const;
+    if (!(await this.#execute(transaction)).succeeded) return false;
+    // If this fails, the lease ends after its TTL, and blocks nobody meanwhile.
+    await write(this.#service, encode({ type: "revokeLease", id, retry: NO_RETRY }), "leaseRevoked").catch(() => {});
+    return true;
   }
 
   async #join(wanted: Wanted, onlyIfFree: boolean): Promise<Entry> {
     const { name, limit, ttlMs, value } = wanted;
     const reader = readerOf(this.#reply);
-    if (onlyIfFree && (await isTaken(reader, wanted)) && (await this.#read()) === null)
-      throw new SynodError("SYNOD_ERR_LOCK_HELD");
+    if (onlyIfFree && (await isTaken(reader, wanted))) throw lockHeld();
     await refuseBesideLock(reader, wanted);
     const join = joinTransaction(wanted, { key: this.#key, value, lease: this.#place.lease, ttlMs });
     const transaction = { ...join, failure: [{ ...getQuery(this.#key), only: "count" }] } as const;
-    const command = encode({ type: "transaction", transaction, retry: NO_RETRY });
-    const result = await write(this.#service, command, "transaction").catch((error: SynodError) => {
+    // A member that was frozen finds requests whose callers have long since gone elsewhere.
+    if (!this.#reply.request.socket.readable) throw WAITING;
+    const result = await this.#execute(transaction).catch((error: SynodError) => {
       throw error.code === "SYNOD_ERR_LEASE_EXISTS" ? placeLost() : error;
     });
     if (result.succeeded) return { token: result.revision, ttlMs, isFirst: foundRoom(result, limit) };
@@ -122,10 +151,11 @@ export class HttpContender {
 
   /** Renews the place from an earlier request. Null if there is none. */
   async #reenter({ value }: Wanted): Promise<Entry | null> {
-    const renewed = await this.#renew();
-    if (renewed === null) return null;
-    if (Buffer.compare(renewed.value, value) !== 0) throw placeLost("Another caller uses this id.");
-    return { token: renewed.createRevision, ttlMs: renewed.ttlMs, isFirst: false };
+    const record = await this.#read();
+    if (record !== null && Buffer.compare(record.value, value) !== 0)
+      throw badRequest("This id has a place with another value. Repeat the same value, or take a new random id.");
+    const renewed = record && (await this.#renew());
+    return renewed && { token: renewed.createRevision, ttlMs: renewed.ttlMs, isFirst: false };
   }
 
   /**
@@ -139,47 +169,61 @@ export class HttpContender {
     return renewal && record && { ...record, ttlMs: renewal.ttlMs };
   }
 
-  async #revoke(): Promise<boolean> {
-    const command = encode({ type: "revokeLease", id: this.#place.lease, retry: NO_RETRY });
-    return (await write(this.#service, command, "leaseRevoked").catch(unlessEnded)) !== null;
+  #execute(transaction: Transaction): Promise<TransactionResult> {
+    return write(this.#service, encode({ type: "transaction", transaction, retry: NO_RETRY }), "transaction");
+  }
+
+  /** Reads the store as it was at `revision`, or as it is if that is compacted. */
+  #readerAt(revision: number): QueueReader {
+    const read: QueueReader["read"] = (query) => readerOf(this.#reply).read(query);
+    return {
+      read: (query) =>
+        read({ ...query, revision }).catch((error: unknown) =>
+          hasCode(error, "SYNOD_ERR_COMPACTED") ? read(query) : Promise.reject(error),
+        ),
+    };
   }
 
   /** The key's record, if it is on its lease. */
-  async #read(consistency?: Consistency): Promise<KeyRecord | null> {
-    const [record] = (await readerOf(this.#reply, consistency).read(getQuery(this.#key))).items;
+  async #read(): Promise<KeyRecord | null> {
+    const [record] = (await readerOf(this.#reply).read(getQuery(this.#key))).items;
     return record?.lease === this.#place.lease ? record : null;
   }
 
-  async #wait({ token, ttlMs }: Entry, waits: StreamPool<OpenWatch>): Promise<TurnAnswer> {
-    const { request, raw } = this.#reply;
+  async #untilFirst(lock: LockName, { token, ttlMs }: Entry, waits: StreamPool<OpenWatch>): Promise<void> {
     const waitMs = Math.min(WAIT_FRACTION * ttlMs, MAX_WAIT_MS) - (performance.now() - this.#arrivedMs);
-    if (waitMs <= 0 || raw.destroyed) return await this.#turn(token);
-    const over = new AbortController();
-    const end = (): void => over.abort(WAITING);
+    let refusal = WAITING;
     try {
-      waits.open(request.client, (leavePool) => {
-        raw.once("close", leavePool).once("close", end);
-        return { heartbeat: () => {}, ended: (error) => over.abort(error) };
-      });
+      if (waitMs > 0 && !this.#reply.raw.destroyed) return await this.#wait(token, waitMs, waits);
     } catch (error) {
-      // There is no room to wait. A caller whose turn has come must still learn of it, or it would block the others.
-      const answer = await this.#turn(token);
-      if (answer === "waits") throw error;
-      return answer;
+      if (!hasCode(error, "SYNOD_ERR_BUSY", "SYNOD_ERR_QUOTA")) throw error;
+      refusal = NO_ROOM;
     }
-    const timer = setTimeout(end, waitMs);
-    return await this.#turn(token, over.signal).finally(() => clearTimeout(timer));
+    // A caller whose turn has come must learn of it even without a wait, or it would block the others.
+    if (!(await hasTurn(readerOf(this.#reply), lock, token))) throw refusal;
   }
 
-  /** Asks the member's queue. It waits for the turn only if there is a signal to end that. */
-  async #turn(token: number, signal?: AbortSignal): Promise<TurnAnswer> {
-    const { account } = this.#reply.request;
-    const source: Pick<Service, "watch"> = { watch: (...watch) => chargedWatch(account, this.#service, ...watch) };
-    return answerOf(await firstBatch(source, turnRequest(this.#key, token, signal === undefined), signal));
+  async #wait(token: number, waitMs: number, waits: StreamPool<OpenWatch>): Promise<void> {
+    const { request, raw } = this.#reply;
+    const over = new AbortController();
+    const end = (): void => over.abort(WAITING);
+    waits.open(request.client, (leavePool) => {
+      raw.once("close", leavePool).once("close", end);
+      return { heartbeat: () => {}, ended: (error) => over.abort(error) };
+    });
+    const timer = setTimeout(end, waitMs);
+    const watch: Service["watch"] = (...args) => chargedWatch(request.account, this.#service, ...args);
+    const answer = firstBatch({ watch }, turnRequest(this.#key, token), over.signal);
+    if (answerOf(await answer.finally(() => clearTimeout(timer))) === "gone") throw placeLost();
   }
 }
 
-function placeLost(why = "The key of the lock was deleted, or its lease has ended."): SynodError {
+function lockHeld(): SynodError {
+  return new SynodError("SYNOD_ERR_LOCK_HELD");
+}
+
+function placeLost(): SynodError {
+  const why = "The key of the lock was deleted, its lease has ended, or the cluster was restored.";
   return new SynodError("SYNOD_ERR_LOCK_LOST", `${why} To take the lock, begin again with a new random id.`);
 }
 

@@ -40,8 +40,12 @@ const acquisition = object<Acquisition>(
   {
     name: nonEmptyText,
     id: about(
-      "Random, and new for each time that the lock is taken. A request that repeats it continues the same wait.",
-      textLike(/^[!-~]{16,256}$/, "a random id of 16 to 256 characters, such as a UUID"),
+      "A new random UUID, or 32 to 64 random hex digits. A request that repeats it continues the same wait.",
+      // A host name or the like must not pass, because two processes with one id would both hold the lock.
+      textLike(
+        /^(?:[0-9a-fA-F]-?){32,64}$/,
+        "a random UUID or 32 to 64 hex digits, new each time that you take the lock",
+      ),
     ),
     ttlMs: about(`Default: ${DEFAULT_TTL_MS}.`, ttl),
     value: JSON_NOTATION.bytes,
@@ -51,6 +55,7 @@ const acquisition = object<Acquisition>(
   ["name"],
 );
 const held = object({ key: text, token: integerFrom(1) }, ["key", "token"]);
+const NO_HOLDER = "Nobody holds this name as a plain lock. GET /v1/locks lists the holders of a semaphore.";
 const NAME = {
   name: about(
     "The name of the lock.",
@@ -69,9 +74,11 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       access: "client",
       body: acquisition,
       responds: heldLock,
-      handler: ({ body }, _request, reply) => {
+      handler: ({ body }, { headers }, reply) => {
         const { name, id, ttlMs = DEFAULT_TTL_MS, value = new Uint8Array(), limit = 1, wait = id !== undefined } = body;
         if (wait && id === undefined) throw badRequest("To wait, give a random id, and repeat the request with it.");
+        if (id === undefined && "idempotency-key" in headers)
+          throw badRequest("This route takes no Idempotency-Key. To make it safe to repeat, give a random id.");
         const lock = { name, limit };
         return new HttpContender(reply, placeOf(lock, id)).acquire({ ...lock, ttlMs, value }, wait ? waits : null);
       },
@@ -110,7 +117,7 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       handler: async ({ name }, _request, reply) => {
         if (name === undefined) throw badRequest("Give the name of the lock, as in ?name=billing.");
         const { holder } = await readHolder(readerOf(reply), name);
-        if (holder === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND", "Nobody holds this lock.");
+        if (holder === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND", NO_HOLDER);
         const { key, lease, createRevision: token, value } = holder;
         return { key: keyToText(key), lease: leaseToText(lease), token, value: base64(value) };
       },

@@ -1,6 +1,5 @@
 import type { FastifyReply } from "fastify";
 import type { QueueReader } from "../../api/lock-queue.ts";
-import type { Consistency } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { limitError } from "../../base/limit-errors.ts";
 import { Job } from "../../net/scheduler/job.ts";
@@ -30,6 +29,6 @@ export function contextOf({ request: { account, client, socket } }: FastifyReply
   };
 }
 
-export function readerOf(reply: FastifyReply, consistency: Consistency = "linearizable"): QueueReader {
-  return { read: (query) => contextOf(reply).readAndConvert(query, consistency, (page) => page) };
+export function readerOf(reply: FastifyReply): QueueReader {
+  return { read: (query) => contextOf(reply).readAndConvert(query, "linearizable", (page) => page) };
 }

@@ -6,7 +6,7 @@ import type { ListedContender, LocksPage, LocksQuery } from "../queries.ts";
 import { best, MAX_ANSWER_BYTES, readPage, sizeOf } from "../read-range.ts";
 import type { RangeItem } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
-import { lockNameOf, queueRange } from "./lock-keys.ts";
+import { lockNameOf, pastDirectory, queueRange, SLASH } from "./lock-keys.ts";
 import { partOf } from "./recipe-names.ts";
 
 /** Once a page has visited the keys of this many steps, it starts no other lock (rule 26, bounded work). */
@@ -15,7 +15,6 @@ const STEPS_PER_PAGE = 40;
 export const BRIEF = { contenders: 10, valueBytes: 200 };
 const ARRIVAL = { by: "createRevision", descending: false } as const;
 const LEASED = { leasedOnly: true, only: "keys" } as const;
-const SLASH = 0x2f;
 
 /**
  * One page of locks at `query.revision`. It scans the leased keys, and lists a lock's queue when it meets the first of
@@ -77,9 +76,7 @@ function* readQueue(
     [count, visits] = [count + own.length, visits + items.length];
     if (own[0] !== undefined && compareKeys(own[0].key, firstKey) < 0) return { first: [], count: 0, visits };
     if (found.push(...own) > 2 * most) found = yield* best(found, ARRIVAL, most);
-    // Skip a directory under the lock's name, because no contender's key has a further slash.
-    const slash: number = next?.indexOf(SLASH, range.start.length - 1) ?? -1;
-    start = next !== null && slash >= 0 ? keysWithPrefix(next.subarray(0, slash + 1)).end : next;
+    start = next && pastDirectory(range, next);
   }
   return { first: yield* best(found, ARRIVAL, most), count, visits };
 }

@@ -1,7 +1,9 @@
 import { leaseToText } from "../leases/lease-text.ts";
 import { keyFromText, keyToText } from "../key.ts";
-import type { KeyRange } from "../key-range.ts";
+import { type KeyRange, keysWithPrefix } from "../key-range.ts";
 import { type LeaseId, NO_LEASE } from "../records.ts";
+
+export const SLASH = 0x2f;
 
 /**
  * The name of the lock that `key` holds or waits for; null if it is not a lock key. A lock key is `NAME/LEASE_ID`, to
@@ -19,4 +21,10 @@ export function lockNameOf(key: Uint8Array | string, lease?: LeaseId): string | 
 /** The range of a lock's queue: the keys under `name/` that could continue with a lease id (hex, perhaps negative). */
 export function queueRange(name: string): KeyRange {
   return { start: keyFromText(`${name}/-`), end: keyFromText(`${name}/g`) };
+}
+
+/** Where a scan of `queue` can go on instead of at `next`. It skips a directory, because no contender lies in one. */
+export function pastDirectory(queue: KeyRange, next: Uint8Array): Uint8Array {
+  const slash = next.indexOf(SLASH, queue.start.length - 1);
+  return slash < 0 ? next : keysWithPrefix(next.subarray(0, slash + 1)).end;
 }

@@ -127,9 +127,9 @@ export class FakeCluster {
     await orAborted(promise, signal).finally(() => this.#watchers.delete(watcher));
   }
 
-  async untilTurn(key: string, token: number, signal: AbortSignal, atOnce: boolean): Promise<TurnAnswer> {
+  async untilTurn(key: string, token: number, signal: AbortSignal): Promise<TurnAnswer> {
     this.#waiters += 1;
-    const request = turnRequest(keyFromText(key), token, atOnce);
+    const request = turnRequest(keyFromText(key), token);
     return answerOf(await firstBatch(this.#hub, request, signal).finally(() => (this.#waiters -= 1)));
   }
 

@@ -33,6 +33,12 @@ describe.runIf(HAS_TOOLS).concurrent("the guide's programs (need bash, curl, jq 
     test.expect(items).toMatchObject([{ key: "report/state", value: "done" }]);
   });
 
+  it("the shell script passes its input on, and waits for all processes of the command", async (test) => {
+    const command = "echo hello | bash with-lock.sh piped bash -c 'tee >(sleep 1; cat >copy) >/dev/null'; cat copy";
+    const program = new Programs(test, urls.slice(1)).run("sh", "-c", command);
+    test.expect([await program.ended, program.output]).toEqual([0, "hello\n"]);
+  });
+
   it.for(LANGUAGES)("%s waits for the client, which then waits for it", async (language, test) => {
     const programs = new Programs(test, urls);
     const name = `the "turns" of ${language}`;

@@ -39,7 +39,7 @@ const ROUTES: readonly (readonly [route: string, allowed: readonly string[], bod
   ["GET /v1/watch?current=true&prefix=locks/", READERS],
   ["POST /v1/locks/acquire", WRITERS, { name: "locks/table", limit: 100 }],
   ["POST /v1/locks/renew", LEASE_USERS, { key: "locks/table/1~synod", token: 1 }],
-  ["POST /v1/locks/release", READERS, { key: "locks/table/1~synod", token: 1 }],
+  ["POST /v1/locks/release", WRITERS, { key: "locks/table/1~synod", token: 1 }],
   ["GET /v1/locks/holder?name=locks/table", READERS],
   ["POST /v1/transactions", WRITERS, { then: [{ put: "locks/a", value: "1" }] }],
   ["GET /v1/leases", ["all"]],

@@ -1,11 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { expect, it, vi } from "vitest";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { limitError } from "../../../src/base/limit-errors.ts";
 import { StreamPool } from "../../../src/server/http/stream-pool.ts";
 import { COMMANDS } from "../../../src/store/command-table.ts";
 import { start, type Started } from "../../client/start.ts";
-import { eventually } from "./fixture.ts";
+import { connectionsTo, eventually, rawSocket } from "./fixture.ts";
 
 interface Answer {
   readonly status: number;
@@ -129,11 +130,101 @@ it("neither renews nor releases a later lock with the same id", async () => {
   expect(await post(site, "renew", held(second))).toMatchObject({ status: 200 });
 });
 
-it("refuses a second caller with the same id and another value", async () => {
+it("refuses the same id with another value, and renews nothing for it", async () => {
   const site = await start();
   const request = waiter({ value: "one" });
   await post(site, "acquire", request);
-  expect(await post(site, "acquire", { ...request, value: "two" })).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  const write = vi.spyOn(site.service, "write");
+  expect(await post(site, "acquire", { ...request, value: "two" })).toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
+  expect(write).not.toHaveBeenCalled();
+});
+
+it("refuses an Idempotency-Key in place of an id", async () => {
+  const { url } = await start();
+  const acquire = (body: object) =>
+    fetch(`${url}/v1/locks/acquire`, {
+      method: "POST",
+      headers: { "idempotency-key": "1" },
+      body: JSON.stringify(body),
+    });
+  expect([(await acquire({ name: "job" })).status, (await acquire(waiter())).status]).toEqual([400, 200]);
+});
+
+it("needs no watch unless it must wait", async () => {
+  const site = await start();
+  const leaving = waiter({ name: "job/a", ttlMs: 1_500 });
+  await post(site, "acquire", { name: "job/a" });
+  await post(site, "acquire", leaving);
+  vi.spyOn(site.service, "watch").mockImplementation(() => {
+    throw new SynodError("SYNOD_ERR_QUOTA");
+  });
+  expect(await post(site, "acquire", { ...leaving, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+  // The key of the lock job/a lies among those of the lock job.
+  await post(site, "release", held(await post(site, "acquire", { name: "job" })));
+  const request = waiter();
+  for (let time = 0; time < 2; time++) expect(await post(site, "acquire", request)).toMatchObject({ status: 200 });
+  expect(await post(site, "acquire", waiter())).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+  expect(await contenders(site)).toBe(3);
+});
+
+/** Holds back the member's write with this number, as a slow link would. Returns a promise of the way to send it. */
+function delayWrite({ service }: Started, number: number): Promise<() => void> {
+  const write = service.write.bind(service);
+  return new Promise((resolve) => {
+    vi.spyOn(service, "write").mockImplementation((...args) =>
+      --number === 0 ? resolve(() => write(...args)) : write(...args),
+    );
+  });
+}
+
+it("grants no repeat a place that a slow member is about to give up", async () => {
+  const site = await start();
+  const [first, request] = [await post(site, "acquire", waiter()), waiter({ ttlMs: 3_000 })];
+  await post(site, "acquire", request);
+  const delayed = delayWrite(site, 2);
+  const slow = post(site, "acquire", { ...request, wait: false });
+  const send = await delayed;
+  await post(site, "release", held(first));
+  expect(await post(site, "acquire", { ...request, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+  send();
+  expect([(await slow).code, await contenders(site)]).toEqual(["SYNOD_ERR_LOCK_HELD", 0]);
+});
+
+it("ends no later lock with a release that was slow to reach the log", async () => {
+  const [site, request] = [await start(), waiter()];
+  const first = await post(site, "acquire", request);
+  const delayed = delayWrite(site, 1);
+  const slow = post(site, "release", held(first));
+  const send = await delayed;
+  await post(site, "release", held(first));
+  const second = await post(site, "acquire", request);
+  send();
+  expect(await slow).toMatchObject({ released: false });
+  expect(await post(site, "renew", held(second))).toMatchObject({ status: 200 });
+});
+
+it("takes no lock for a caller that has gone before the member reads its request", async () => {
+  const site = await start();
+  const [socket, body] = [await rawSocket(site.port), JSON.stringify(waiter())];
+  const { localPort: port } = socket;
+  const read = site.service.read.bind(site.service);
+  const delayed = Promise.withResolvers<() => void>();
+  vi.spyOn(site.service, "read").mockImplementationOnce((...args) => delayed.resolve(() => read(...args)));
+  socket.end(`POST /v1/locks/acquire HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  const answer = await delayed.promise;
+  await eventually(() => !connectionsTo(site.port).some(({ remotePort }) => remotePort === port), "the end");
+  answer();
+  expect(await post(site, "acquire", { name: "job" })).toMatchObject({ status: 200 });
+});
+
+it("reads little of a large directory under a lock's name", async () => {
+  const site = await start();
+  const { lease } = await post(site, "acquire", waiter({ name: "job/a" }));
+  await Promise.all(Array.from({ length: 3_000 }, (_, key) => site.client.put(`job/a/${key}`, "", { lease })));
+  const lock = await post(site, "acquire", { name: "job" });
+  const read = vi.spyOn(site.service, "read");
+  expect(await (await fetch(`${site.url}/v1/locks/holder?name=job`)).json()).toMatchObject(held(lock));
+  expect(read.mock.calls.map(([query]) => "limit" in query && query.limit)).toEqual([1, 1_000, 1_000, 1]);
 });
 
 it("shares a semaphore with the client, and refuses another limit", async () => {
@@ -160,7 +251,10 @@ it("grants a turn and renews while there is no room to wait, and ends its waits 
   full.mockImplementation(() => {
     throw limitError("httpWatches");
   });
-  expect(await post(site, "acquire", late)).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+  expect(await post(site, "acquire", late)).toMatchObject({
+    code: "SYNOD_ERR_BUSY",
+    message: expect.stringContaining("You keep your place"),
+  });
   expect(await post(site, "renew", held(lock))).toMatchObject({ status: 200 });
   await post(site, "release", held(lock));
   expect(await post(site, "acquire", late)).toMatchObject({ status: 200 });
@@ -170,7 +264,9 @@ it("grants a turn and renews while there is no room to wait, and ends its waits 
 
 it.each([
   ["acquire", { name: "" }],
+  ["acquire", { name: "job/~synod-limit/3" }],
   ["acquire", { name: "job", id: "1" }],
+  ["acquire", { name: "job", id: "ip-10-0-1-17.ec2.internal" }],
   ["acquire", { name: "job", wait: true }],
   ["acquire", { name: "job", ttl: 10 }],
   ["acquire", { name: "job", limit: 0 }],

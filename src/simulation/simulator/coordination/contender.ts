@@ -62,19 +62,18 @@ function wait(deps: WatcherDeps, place: Place, done: () => void): void {
   };
   const take = (batch: ChangeBatch): true => {
     deps.journal.turns.push({ ...place, answer: answerOf(batch), revision: batch.next.revision - 1 });
-    end(answerOf(batch) === "waits" ? again : done);
+    end(done);
     return true;
   };
-  const [request, lost] = [turnRequest(place.key, place.token, deps.random.chance(0.2)), (): void => end(again)];
-  deps.watch(request, { take, ended: lost }, () => {}, lost);
+  const lost = (): void => end(again);
+  deps.watch(turnRequest(place.key, place.token), { take, ended: lost }, () => {}, lost);
 }
 
 /** Compares a member's answer with the queue at the revision that the member had (rule 23, fencing tokens). */
 export function expectRightTurn(state: StoreState, { name, limit, token, answer, revision }: Turn): void {
   const { items } = state.answer({ type: "range", ...queueRange(name), revision, limit: 0 }) as RangeResult;
   const index = contendersIn(items, name).findIndex(({ createRevision }) => createRevision === token);
-  const isRight =
-    answer === "gone" ? index < 0 && token <= revision : index >= 0 && (answer === "waits" || index < limit);
+  const isRight = answer === "gone" ? index < 0 && token <= revision : index >= 0 && index < limit;
   if (!isRight)
     throw new Violation(`token ${token} got "${answer}" at revision ${revision}, at index ${index} of ${name}`);
 }

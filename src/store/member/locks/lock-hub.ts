@@ -1,4 +1,3 @@
-import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { LIMITS } from "../../../base/limits.ts";
 import { byteStringOf } from "../../key.ts";
 import type { StoreState } from "../../store-state.ts";
@@ -33,16 +32,18 @@ export class LockHub extends WatchHub {
     return queue.wait(waiter, reader);
   }
 
-  /** Also drops the queues that nobody needs, and the largest if all are too large together. */
+  /** Also drops the queues that nobody needs, and shrinks the largest while all are too large together. */
   override tick(): void {
     const nowMs = this.#deps.nowMs();
-    let [bytes, largest]: [number, LockQueue?] = [0];
-    for (const queue of this.#queues.values()) {
-      if (queue.closeIfUnused(nowMs)) continue;
-      bytes += queue.bytes;
-      if (queue.bytes > (largest?.bytes ?? 0)) largest = queue;
+    const queues = [...this.#queues.values()].filter((queue) => !queue.closeIfUnused(nowMs));
+    let excess = queues.reduce((sum, { bytes }) => sum + bytes, -LIMITS.queueBytes.value);
+    for (const queue of excess > 0 ? queues.sort((a, b) => b.bytes - a.bytes) : []) {
+      while (excess > 0 && queue.bytes > 0) {
+        excess -= queue.bytes;
+        queue.shrink();
+        excess += queue.bytes;
+      }
     }
-    if (bytes > LIMITS.queueBytes.value) largest?.ended(busyAtLimit("queueBytes"));
     super.tick();
   }
 }

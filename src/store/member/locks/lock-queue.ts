@@ -1,8 +1,9 @@
 import type { SynodError } from "../../../base/errors/synod-error.ts";
+import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { orderedMap } from "../../../engine/state/ordered-map.ts";
 import { type KeyRange, rangeAfter } from "../../key-range.ts";
 import { type ByteString, byteStringOf } from "../../key.ts";
-import { lockNameOf } from "../../locks/lock-keys.ts";
+import { lockNameOf, SLASH } from "../../locks/lock-keys.ts";
 import { limitOf } from "../../locks/recipe-names.ts";
 import type { KeyRecord, RangeResult } from "../../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../../steps.ts";
@@ -47,6 +48,7 @@ export class LockQueue implements WatchReader {
   readonly #deps: QueueDeps;
   /** The lock's name; null if all keys of its range contend. */
   readonly #name: string | null;
+  readonly #prefixBytes: number;
   readonly #limit: number;
   readonly #watch: Watch;
   readonly #places = new Map<ByteString, Place>();
@@ -57,6 +59,8 @@ export class LockQueue implements WatchReader {
   readonly #waits = new Map<ByteString, Set<Wait>>();
   /** Every key that was created up to this revision has a place, unless it is gone. 0 until all are read. */
   #knownThrough = 0;
+  /** Later keys get no place, because the queue has had to shrink. */
+  #lastToken = Infinity;
   #keptMs = 0;
   #usedMs = Infinity;
   #isClosed = false;
@@ -64,6 +68,7 @@ export class LockQueue implements WatchReader {
   constructor(deps: QueueDeps, range: KeyRange, { key, contenders }: Waiter) {
     this.#deps = deps;
     this.#name = contenders === "lockKeys" ? lockNameOf(key) : null;
+    this.#prefixBytes = key.lastIndexOf(SLASH) + 1;
     this.#limit = this.#name === null ? 1 : limitOf(this.#name);
     const from = { revision: deps.source().revision + 1, skip: 0 };
     this.#watch = deps.watch({ ...range, from, ...(this.#name !== null && { only: "leased" }) }, this);
@@ -78,6 +83,7 @@ export class LockQueue implements WatchReader {
 
   /** Answers `reader` once, and not before this method has returned. */
   wait(waiter: Waiter, reader: WatchReader): Watch {
+    if (waiter.token > this.#lastToken) throw busyAtLimit("queueBytes");
     const [key, wait] = [byteStringOf(waiter.key), { ...waiter, key: new Uint8Array(waiter.key), reader }];
     const { from } = this.#watch;
     const resume = (): void => this.#deps.defer(() => this.#answer(key));
@@ -87,7 +93,7 @@ export class LockQueue implements WatchReader {
   }
 
   take({ changes }: ChangeBatch): boolean {
-    const keys = changes.map(({ key, record }) => this.#update(key, record));
+    const keys = changes.filter(({ key }) => this.#mayContend(key)).map(({ key, record }) => this.#update(key, record));
     if (this.#knownThrough === 0) return true;
     this.#knownThrough = Math.max(this.#knownThrough, changes.at(-1)?.revision ?? 0);
     while (this.#promote());
@@ -101,6 +107,15 @@ export class LockQueue implements WatchReader {
     for (const ofKey of waits) for (const { reader } of ofKey) reader.ended(error);
   }
 
+  /** Frees memory. The first call drops the keys behind the last waiter, and the next one ends all waits. */
+  shrink(): void {
+    if (this.#lastToken < Infinity) return this.ended(busyAtLimit("queueBytes"));
+    this.#lastToken = 0;
+    for (const waits of this.#waits.values())
+      for (const { token } of waits) this.#lastToken = Math.max(this.#lastToken, token);
+    for (const place of this.#places.values()) if (place.token > this.#lastToken) this.#drop(place);
+  }
+
   /** Returns whether it has closed the queue. */
   closeIfUnused(nowMs: number): boolean {
     if (this.#waits.size > 0) this.#usedMs = Infinity;
@@ -111,6 +126,7 @@ export class LockQueue implements WatchReader {
   #close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.bytes = 0;
     this.#waits.clear();
     this.#watch.close();
     this.#deps.closed();
@@ -123,13 +139,19 @@ export class LockQueue implements WatchReader {
     for (let after: Uint8Array | undefined; ; yield) {
       const query = { ...rangeAfter(range, after), ...only, revision: 0, limit: KEYS_PER_STEP.value };
       const { items, more } = this.#deps.source().answer({ ...query, type: "range" }) as RangeResult;
-      for (const item of items) if (item.createRevision < revision) this.#update(item.key, item);
+      for (const item of items)
+        if (item.createRevision < revision && this.#mayContend(item.key)) this.#update(item.key, item);
       after = items.at(-1)?.key;
       if (!more) break;
     }
     while (this.#promote()) if (this.#holders.size % KEYS_PER_STEP.value === 0) yield;
     this.#knownThrough = Math.max(revision, this.#watch.position().revision) - 1;
     for (const key of this.#waits.keys()) this.#answer(key);
+  }
+
+  /** A quick test that rules out the keys in directories under the lock's name. */
+  #mayContend(key: Uint8Array): boolean {
+    return this.#name === null || !key.includes(SLASH, this.#prefixBytes);
   }
 
   #contends(key: Uint8Array, record: KeyRecord | null): record is KeyRecord {
@@ -141,18 +163,20 @@ export class LockQueue implements WatchReader {
     const key = byteStringOf(bytes);
     const [old, token] = [this.#places.get(key), this.#contends(bytes, record) ? record.createRevision : undefined];
     if (old?.token === token) return key;
-    if (old !== undefined) {
-      this.#places.delete(key);
-      if (!this.#holders.delete(old)) this.#behind.delete(old);
-      this.bytes -= PLACE_BYTES + key.length;
-    }
-    if (token !== undefined) {
+    if (old !== undefined) this.#drop(old);
+    if (token !== undefined && token <= this.#lastToken) {
       const place = { key, token };
       this.#places.set(key, place);
       this.#behind.set(place, undefined);
       this.bytes += PLACE_BYTES + key.length;
     }
     return key;
+  }
+
+  #drop(place: Place): void {
+    this.#places.delete(place.key);
+    if (!this.#holders.delete(place)) this.#behind.delete(place);
+    this.bytes -= PLACE_BYTES + place.key.length;
   }
 
   /** Makes the next contender a holder, if there is room. Returns whether it did. */
@@ -173,7 +197,7 @@ export class LockQueue implements WatchReader {
   }
 
   /** The answer to a waiter, as `answerOf` reads it; null while it must wait. */
-  #batchFor(name: ByteString, { key, token, atOnce }: Wait): ChangeBatch | null {
+  #batchFor(name: ByteString, { key, token }: Wait): ChangeBatch | null {
     if (token > this.#knownThrough) return null;
     const state = this.#deps.source();
     const [{ revision }, record, place] = [state, state.get(key), this.#places.get(name)];
@@ -182,9 +206,8 @@ export class LockQueue implements WatchReader {
     // Look the key up in the state, which can be ahead of the places. One revision may delete holder and waiter.
     if (!this.#contends(key, record) || record.createRevision !== token)
       return { next, changes: [{ ...own, record: null }] };
-    if (place?.token === token && this.#holders.has(place))
-      return { next, changes: [{ ...own, record: { ...record, value: NO_VALUE } }] };
-    return atOnce ? { next, changes: [] } : null;
+    const holds = place?.token === token && this.#holders.has(place);
+    return holds ? { next, changes: [{ ...own, record: { ...record, value: NO_VALUE } }] } : null;
   }
 
   #remove(key: ByteString, wait: Wait): void {

@@ -61,7 +61,7 @@ class Site {
     const answers: string[] = [];
     const take = (answer: string): boolean => (answered(answer), answers.push(answer) > 0);
     const reader = { take: (batch: never) => take(answerOf(batch)), ended: ({ code }: { code: string }) => take(code) };
-    this.hub.watch({ ...turnRequest(key, token, false), ...more }, reader);
+    this.hub.watch({ ...turnRequest(key, token), ...more }, reader);
     return answers;
   }
 
@@ -121,7 +121,7 @@ it("counts data under the name as a contender only for etcd's clients", () => {
   const key = keyFromText("job/data");
   const token = site.write({ type: "put", key, value: key, lease: 0n, returnPrevious: false });
   const own = site.join("job");
-  const waiter = { ...own, contenders: "allKeys", atOnce: false } as const;
+  const waiter = { ...own, contenders: "allKeys" } as const;
   const answers = [site.wait(own), site.wait(own, { ...keysWithPrefix(keyFromText("job/")), waiter })];
   site.settle();
   expect(answers).toEqual([["holds"], []]);
@@ -168,6 +168,23 @@ it("ends the waits for the largest queue when all together need too much memory"
   site.hub.tick();
   site.hub.tick();
   expect(answers).toEqual([["SYNOD_ERR_BUSY"], []]);
+});
+
+it("keeps the waiter of etcd's lock while its holder writes much data under the name", () => {
+  const site = new Site();
+  const name = "n".repeat(8_000);
+  const waitFor = (own: Contender) =>
+    site.wait(own, { ...keysWithPrefix(keyFromText(`${name}/`)), waiter: { ...own, contenders: "allKeys" } });
+  const holder = site.join(name);
+  const answers = waitFor(site.join(name));
+  for (let bytes = 0; bytes < LIMITS.queueBytes.value; bytes += name.length) site.join(`${name}/rows`);
+  site.settle();
+  site.hub.tick();
+  site.hub.tick();
+  expect(() => waitFor(site.join(name))).toThrow(expect.objectContaining({ code: "SYNOD_ERR_BUSY" }));
+  site.leave(holder);
+  site.settle();
+  expect(answers).toEqual(["holds"]);
 });
 
 it("lets only a join behind another waiter linger", () => {
