@@ -48,8 +48,9 @@ export function pairLine({ key, value, ...more }: KeyLine): string {
   return `${printableJson({ key: toJson(key), value: value && toJson(value), ...more })}\n`;
 }
 
-export function endLine(end: End): string {
-  return `${JSON.stringify(end)}\n`;
+export function endLine({ exportedKeys, ...rest }: End): string {
+  // Runbooks find this line by its start.
+  return `${JSON.stringify({ exportedKeys, ...rest })}\n`;
 }
 
 function toJson(bytes: Uint8Array): string | { readonly base64: string } {

@@ -47,6 +47,7 @@ export async function reachHead(
   const key = Buffer.concat([queue.start, Buffer.from(lease.toString(16))]);
   const { isAlone, ...contender } = await join(context, queue, { key, lease, value });
   try {
+    context.signal.throwIfAborted();
     return {
       ...contender,
       lease,

@@ -92,14 +92,11 @@ export class HttpContender {
   async acquire(wanted: Wanted, waits: StreamPool<OpenWatch> | null): Promise<object> {
     const entry = (await this.#reenter(wanted)) ?? (await this.#join(wanted, waits === null));
     const { token, ttlMs } = entry;
-    // Leave the queue only for a reason that held at the join, so that every repeat of the request leaves too.
-    // Otherwise a repeat could be granted the lock, and a slow member could delete its key afterward.
-    const atJoin = this.#readerAt(token);
     try {
-      await refuseBesideLock(atJoin, wanted);
-      if (!entry.isFirst && waits === null && !(await hasTurn(atJoin, wanted, token))) throw lockHeld();
+      await this.#checkJoin(wanted, token, !entry.isFirst && waits === null);
     } catch (error) {
-      if (hasCode(error, "SYNOD_ERR_OTHER_LIMIT", "SYNOD_ERR_LOCK_HELD")) await this.release(token);
+      // Let the lease expire. A slow revocation could end a place that a repeat of this request has taken since.
+      if (hasCode(error, "SYNOD_ERR_OTHER_LIMIT", "SYNOD_ERR_LOCK_HELD")) await this.#delete(token);
       throw error;
     }
     if (!entry.isFirst && waits !== null) await this.#untilFirst(wanted, entry, waits);
@@ -112,28 +109,48 @@ export class HttpContender {
     return { ttlMs: renewed.ttlMs };
   }
 
-  /** Only the request that deletes the key revokes the lease, so a late copy ends no later lock with the same id. */
+  /** Only the request that deletes the key revokes the lease, so a late copy does nothing. */
   async release(token: number): Promise<boolean> {
-    const [own, { lease: id }] = [oneKey(this.#key), this.#place];
-    const compares = [
-      createdAt(this.#key, token),
-      { ...own, target: "lease", relation: "equal", operand: id },
-    ] as const;
-    const transaction = {
-      compares,
-      success: [{ type: "delete", ...own, returnPrevious: false }],
-      failure: [],
-    } as const;
-    if (!(await this.#execute(transaction)).succeeded) return false;
+    if (!(await this.#delete(token))) return false;
     // If this fails, the lease ends after its TTL, and blocks nobody meanwhile.
-    await write(this.#service, encode({ type: "revokeLease", id, retry: NO_RETRY }), "leaseRevoked").catch(() => {});
+    const command = encode({ type: "revokeLease", id: this.#place.lease, retry: NO_RETRY });
+    await write(this.#service, command, "leaseRevoked").catch(() => {});
     return true;
+  }
+
+  async #delete(token: number): Promise<boolean> {
+    const own = oneKey(this.#key);
+    const isOnLease = { ...own, target: "lease", relation: "equal", operand: this.#place.lease } as const;
+    const success = [{ type: "delete", ...own, returnPrevious: false }] as const;
+    return (await this.#execute({ compares: [createdAt(this.#key, token), isOnLease], success, failure: [] }))
+      .succeeded;
+  }
+
+  /**
+   * Throws if the caller must leave the queue. It judges the store as it was at the join, so that all repeats of a
+   * request agree. Otherwise one could be granted the lock, and another delete its key afterward.
+   */
+  async #checkJoin(lock: LockName, token: number, needsTurn: boolean): Promise<void> {
+    const now = readerOf(this.#reply);
+    const atJoin: QueueReader = { read: (query) => now.read({ ...query, revision: token }) };
+    try {
+      await refuseBesideLock(atJoin, lock);
+      if (!needsTurn || (await hasTurn(atJoin, lock, token))) return;
+    } catch (error) {
+      if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
+      await refuseBesideLock(now, lock);
+      if (!needsTurn) return;
+      // Another request may have decided either way, so neither grant the lock nor delete its key.
+      if (await hasTurn(now, lock, token)) throw placeLost();
+    }
+    throw lockHeld();
   }
 
   async #join(wanted: Wanted, onlyIfFree: boolean): Promise<Entry> {
     const { name, limit, ttlMs, value } = wanted;
     const reader = readerOf(this.#reply);
-    if (onlyIfFree && (await isTaken(reader, wanted))) throw lockHeld();
+    // The holder may be this caller, if the join of an earlier request was slow.
+    if (onlyIfFree && (await isTaken(reader, wanted)) && (await this.#read()) === null) throw lockHeld();
     await refuseBesideLock(reader, wanted);
     const join = joinTransaction(wanted, { key: this.#key, value, lease: this.#place.lease, ttlMs });
     const transaction = { ...join, failure: [{ ...getQuery(this.#key), only: "count" }] } as const;
@@ -171,17 +188,6 @@ export class HttpContender {
 
   #execute(transaction: Transaction): Promise<TransactionResult> {
     return write(this.#service, encode({ type: "transaction", transaction, retry: NO_RETRY }), "transaction");
-  }
-
-  /** Reads the store as it was at `revision`, or as it is if that is compacted. */
-  #readerAt(revision: number): QueueReader {
-    const read: QueueReader["read"] = (query) => readerOf(this.#reply).read(query);
-    return {
-      read: (query) =>
-        read({ ...query, revision }).catch((error: unknown) =>
-          hasCode(error, "SYNOD_ERR_COMPACTED") ? read(query) : Promise.reject(error),
-        ),
-    };
   }
 
   /** The key's record, if it is on its lease. */

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../../../src/cli/program.ts";
+import { RESTORE_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 
 const other = createServer().listen(0, "127.0.0.1");
@@ -22,7 +23,7 @@ async function leftBy(command: (data: string) => Promise<unknown>): Promise<stri
   const parent = await mkdtemp(join(tmpdir(), "synod-start-"));
   onTestFinished(() => rm(parent, { recursive: true }));
   await expect(command(join(parent, "data"))).rejects.toMatchObject({ code: expect.stringMatching(/^SYNOD_ERR_/) });
-  return readdir(parent);
+  return readdir(parent, { recursive: true });
 }
 
 it.each([
@@ -43,10 +44,14 @@ it.each([
   ["a wrong snapshot", ["import", "--from-etcd", WRONG]],
   ["a missing backup", ["backup", "restore", MISSING]],
   ["a wrong backup", ["backup", "restore", WRONG]],
-  ["a recovery without data", ["recover", "--yes"]],
-])("%s leaves no data directory", async (_what, line) => {
-  const member = line[0] === "recover" ? [] : ["--name", "a", "--address", TAKEN];
+])("%s leaves only the note that keeps a member from starting empty", async (_what, line) => {
   const run = (data: string): Promise<unknown> =>
-    buildProgram().parseAsync([...line, ...member, "--data", data], { from: "user" });
+    buildProgram().parseAsync([...line, "--name", "a", "--address", TAKEN, "--data", data], { from: "user" });
+  expect(await leftBy(run)).toEqual(["data", join("data", RESTORE_FILE)]);
+});
+
+it("a recovery without data leaves no data directory", async () => {
+  const run = (data: string): Promise<unknown> =>
+    buildProgram().parseAsync(["recover", "--yes", "--data", data], { from: "user" });
   expect(await leftBy(run)).toEqual([]);
 });

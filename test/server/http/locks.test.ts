@@ -94,7 +94,8 @@ it("leaves no place behind if the caller does not wait, or waits no longer", asy
   const tired = waiter({ ttlMs: 1_000 });
   await post(site, "acquire", tired);
   expect(await post(site, "acquire", { ...tired, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
-  expect([await contenders(site), (await site.client.leases()).leases.length]).toEqual([1, 1]);
+  expect([await contenders(site), (await site.client.leases()).leases.length]).toEqual([1, 2]);
+  expect(await post(site, "acquire", { ...tired, name: "job" })).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
 });
 
 it.each<[string, (site: Started, lock: Answer) => Promise<unknown>]>([
@@ -188,6 +189,16 @@ it("grants no repeat a place that a slow member is about to give up", async () =
   expect(await post(site, "acquire", { ...request, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
   send();
   expect([(await slow).code, await contenders(site)]).toEqual(["SYNOD_ERR_LOCK_HELD", 0]);
+});
+
+it("neither grants nor deletes a holder's key for a caller that does not wait, once its join is compacted", async () => {
+  const site = await start();
+  const [first, request] = [await post(site, "acquire", waiter()), waiter({ ttlMs: 3_000 })];
+  await post(site, "acquire", request);
+  await post(site, "release", held(first));
+  await site.client.compact(site.service.state.revision);
+  expect(await post(site, "acquire", { ...request, wait: false })).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  expect(await contenders(site)).toBe(1);
 });
 
 it("ends no later lock with a release that was slow to reach the log", async () => {

@@ -12,12 +12,12 @@ const FIXED = {
     MAX_IMPORTED_COUNTER MAX_RESTORED_COUNTER MAX_ARCHIVES MAX_VALUE_BYTES`,
   "They measure time or cost": `MAX_TICK_STEPS WINDOW MAX_CLASS_WEIGHT PROGRESS_MS_PER_WATCHER BYTES_PER_WORK MS_PER_ENTRY
     BYTES_PER_WEIGHT KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY
-    KEYS_PER_GRANT`,
+    KEYS_PER_GRANT MAX_JOIN_BYTES MAX_LINGERING`,
   "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_AHEAD_BYTES MAX_WRITES_BYTES
     MAX_RESERVE_BYTES MAX_CLIENTS_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES MAX_CHOSEN_ENTRIES MAX_POOLED_BYTES`,
   "The guarantees about forks rest on them": "MAX_EPOCHS MAX_BOOTS MAX_VOTES MAX_REPORT_BYTES TICKS_PER_IDLE_SAVE",
   "They judge corruption": "MAX_DECAYED_BITS MAX_FAILURES",
-  "Another bound caps them": "WINDOW_SHARE",
+  "Another bound caps them": "WINDOW_SHARE STEPS_PER_PAGE",
   "A tiny value would end leases later than a run allows": "EXPIRED_LEASES_PER_COMMAND",
   // A transfer keeps its place for 10 s after its end. With few places, peers would wait longer than a run allows.
   "All peers must fit at once": "MAX_TRANSFERS",

@@ -1,3 +1,4 @@
+import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { LIMITS } from "../../../base/limits.ts";
 import { byteStringOf } from "../../key.ts";
 import type { StoreState } from "../../store-state.ts";
@@ -32,16 +33,18 @@ export class LockHub extends WatchHub {
     return queue.wait(waiter, reader);
   }
 
-  /** Also drops the queues that nobody needs, and shrinks the largest while all are too large together. */
+  /** Also drops the queues that nobody needs, and trims or ends the largest while all are too large together. */
   override tick(): void {
     const nowMs = this.#deps.nowMs();
     const queues = [...this.#queues.values()].filter((queue) => !queue.closeIfUnused(nowMs));
     let excess = queues.reduce((sum, { bytes }) => sum + bytes, -LIMITS.queueBytes.value);
-    for (const queue of excess > 0 ? queues.sort((a, b) => b.bytes - a.bytes) : []) {
-      while (excess > 0 && queue.bytes > 0) {
-        excess -= queue.bytes;
-        queue.shrink();
-        excess += queue.bytes;
+    for (const step of excess > 0 ? (["trim", "end"] as const) : []) {
+      for (const queue of queues.sort((a, b) => b.bytes - a.bytes)) {
+        if (excess <= 0) break;
+        const { bytes } = queue;
+        if (step === "trim") queue.trim();
+        else queue.ended(busyAtLimit("queueBytes"));
+        excess -= bytes - queue.bytes;
       }
     }
     super.tick();

@@ -59,7 +59,7 @@ export class LockQueue implements WatchReader {
   readonly #waits = new Map<ByteString, Set<Wait>>();
   /** Every key that was created up to this revision has a place, unless it is gone. 0 until all are read. */
   #knownThrough = 0;
-  /** Later keys get no place, because the queue has had to shrink. */
+  /** Later keys get no place; see `trim`. */
   #lastToken = Infinity;
   #keptMs = 0;
   #usedMs = Infinity;
@@ -107,10 +107,10 @@ export class LockQueue implements WatchReader {
     for (const ofKey of waits) for (const { reader } of ofKey) reader.ended(error);
   }
 
-  /** Frees memory. The first call drops the keys behind the last waiter, and the next one ends all waits. */
-  shrink(): void {
-    if (this.#lastToken < Infinity) return this.ended(busyAtLimit("queueBytes"));
-    this.#lastToken = 0;
+  /** If data keys contend too, frees the memory of all keys behind the last waiter, and refuses later waiters. */
+  trim(): void {
+    if (this.#name !== null) return;
+    [this.#lastToken, this.#keptMs] = [0, 0];
     for (const waits of this.#waits.values())
       for (const { token } of waits) this.#lastToken = Math.max(this.#lastToken, token);
     for (const place of this.#places.values()) if (place.token > this.#lastToken) this.#drop(place);

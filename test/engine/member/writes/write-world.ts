@@ -83,6 +83,7 @@ export class WriteWorld {
       linkedCandidate: this.candidate,
       state: {
         version: this.stateVersion,
+        mayLinger: () => false,
         weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
       },
       core: {
