@@ -21,7 +21,7 @@ export interface Grant {
   readonly token?: number;
   /** The value of this attempt's keys, if the caller has done all that is needed to keep its first place. */
   readonly keptPlace?: string | undefined;
-  /** Until when the caller may count on the lock, from what it knows now. */
+  /** The time until which the caller may count on the lock, from what it knows now. */
   validUntilMs(): number;
 }
 

@@ -29,7 +29,7 @@ export class Partitions implements Disposable {
     for (const [socket, ends] of this.#sockets) socket[ends.includes(name) ? "pause" : "resume"]();
   }
 
-  /** What was sent meanwhile arrives late, unless its link has been closed. */
+  /** Bytes that were sent meanwhile arrive late, unless their link has been closed. */
   heal(): void {
     this.isolate("");
   }
