@@ -86,11 +86,6 @@ export class Testbed {
     this.token = answer["token"] as string;
   }
 
-  async disableLogins(): Promise<void> {
-    expect(await this.etcd("auth/disable", {})).toHaveProperty("header");
-    this.token = "";
-  }
-
   freeze(): void {
     for (const { child } of this.#members) child.kill("SIGSTOP");
     for (const pid of this.#nodes) process.kill(pid, "SIGSTOP");
