@@ -42,12 +42,9 @@ export async function readQueue(
   name: string,
   count = 1,
 ): Promise<{ readonly revision: number; readonly queue: readonly RangeItem[] }> {
-  const range = { ...queueRange(name), only: "keys", leasedOnly: true } as const;
-  const [query, order] = [
-    { ...range, type: "range" },
-    { by: "createRevision", descending: false },
-  ] as const;
-  const { revision, items, more } = await reader.read({ ...query, revision: 0, limit: count, order });
+  const range = { ...queueRange(name), type: "range", only: "keys", leasedOnly: true } as const;
+  const order = { by: "createRevision", descending: false } as const;
+  const { revision, items, more } = await reader.read({ ...range, revision: 0, limit: count, order });
   let queue = contendersIn(items, name);
   if (!more || queue.length === count) return { revision, queue };
   // The page held leased keys that are not contenders. A range cannot filter those out, so read all of it. Keep no page
@@ -59,7 +56,7 @@ export async function readQueue(
   };
   queue = [];
   for (let start: Uint8Array | null = range.start; start !== null; clusterLeft?.throwIfAborted())
-    start = await reader.read({ ...query, start, revision, limit: PAGE_KEYS }).then(take);
+    start = await reader.read({ ...range, start, revision, limit: PAGE_KEYS }).then(take);
   return { revision, queue };
 }
 
@@ -80,7 +77,7 @@ export async function isTaken(reader: QueueReader, { name, limit }: LockName): P
 /** Whether the contender with this token holds the lock. Unlike a wait, this needs no watch, but scans the queue. */
 export async function hasTurn(reader: QueueReader, { name, limit }: LockName, token: number): Promise<boolean> {
   const { queue } = await readQueue(reader, queueName(name, limit), limit);
-  return queue.slice(0, limit).some(({ createRevision }) => createRevision === token);
+  return queue.some(({ createRevision }) => createRevision === token);
 }
 
 /**

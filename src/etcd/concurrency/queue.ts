@@ -48,11 +48,8 @@ export async function reachHead(
   const { isAlone, ...contender } = await join(context, queue, { key, lease, value });
   try {
     context.signal.throwIfAborted();
-    return {
-      ...contender,
-      lease,
-      revision: isAlone ? contender.modRevision : await untilFirst(context, queue, contender),
-    };
+    const revision = isAlone ? contender.modRevision : await untilFirst(context, queue, contender);
+    return { ...contender, lease, revision };
   } catch (error) {
     // If this fails too, the key is deleted when its lease ends. Do not wait, because the member may be cut off.
     giveUp(context, queue, contender).catch(() => {});
