@@ -8,12 +8,16 @@ import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts"
 
 const member = (digit: string): object => ({ id: digit.repeat(32), name: `m${digit}`, address: "h:1" });
 const PLAN = { configuration: 7, force: true };
+const HELD = { key: "a/7~synod", token: 1 };
 
 /** A valid body with every field, for each POST route. */
 const BODIES: Readonly<Record<string, object>> = {
   "/v1/transactions": wholeTransaction({ base64: "YQ==" }, "7"),
   "/v1/leases": { ttlMs: 5_000, id: "7" },
   "/v1/leases/:id/renew": {},
+  "/v1/locks/acquire": { name: "a", id: "7".repeat(32), ttlMs: 5_000, value: "v", limit: 2, wait: false },
+  "/v1/locks/renew": HELD,
+  "/v1/locks/release": HELD,
   "/v1/archive": {
     name: "a",
     neededAbove: 1,
@@ -41,8 +45,11 @@ const BODIES: Readonly<Record<string, object>> = {
   "/v1/members/:id/transfer-leadership": {},
 };
 
+/** The query of each route that needs one. */
+const QUERIES: Readonly<Record<string, string>> = { "/v1/locks/holder": "name=a" };
+
 /** Parameters that take any bytes. All others have a syntax. */
-const FREE_PARAMETERS = new Set(["prefix", "key", "after"]);
+const FREE_PARAMETERS = new Set(["prefix", "key", "after", "name"]);
 
 interface Request {
   readonly query?: string;
@@ -53,7 +60,8 @@ interface Request {
 /** Sends a valid request with these changes, byte for byte, and returns the status. */
 async function statusOf({ port }: Running, route: Pick<Route, "method" | "path">, changes: Request): Promise<number> {
   const { method, path } = route;
-  const { query = "", headers = [], body = method === "POST" ? JSON.stringify(BODIES[path]) : "" } = changes;
+  const { query = QUERIES[path] ?? "", headers = [] } = changes;
+  const { body = method === "POST" ? JSON.stringify(BODIES[path]) : "" } = changes;
   const target = `${path.replace(/:id|\*/, "7")}${query === "" ? "" : `?${query}`}`;
   const lines = [`${method} ${target} HTTP/1.1`, "host: localhost", `content-length: ${Buffer.byteLength(body)}`];
   const socket = await rawSocket(port);
