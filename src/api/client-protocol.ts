@@ -35,8 +35,8 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
 export const CLIENT_PATH = "/v1/client";
 
 /**
- * In the response to a handshake, the member's version of this protocol. Members of 0.1.0 leave it out: they have
- * version 1, and close the connection at a request that they do not know.
+ * In a handshake, each side's version of this protocol. Release 0.1.0 leaves it out, and has version 1. Its members
+ * close the connection at a request that they do not know, and its clients must get no times and authors.
  */
 export const PROTOCOL_HEADER = "synod-protocol";
 export const PROTOCOL = 2;

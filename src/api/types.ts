@@ -4,6 +4,7 @@ export type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
 export type { KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
 export type {
   OwnPermissions,
+  Quota,
   ClientLoad,
   ClientWatches,
   Consistency,

@@ -1,6 +1,6 @@
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { readRecord, writeRecord } from "../store/record-codec.ts";
+import { readRecord, readStamp, sendsStamp, writeRecord, writeStamp } from "../store/record-codec.ts";
 import type { Change } from "../store/records.ts";
 import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-types.ts";
 
@@ -22,7 +22,8 @@ import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-
  *     error     ends the watch, or refuses it; nothing follows
  *
  *     position  revision u53, skip u32          see HistoryPosition
- *     change    flags u8 (1 put, 2 has a previous record), revision u53, key bytes, record if put, previous record
+ *     change    flags u8 (1 put, 2 has a previous record, 4 a deletion with a stamp), revision u53, key bytes,
+ *               record if put, previous record, stamp
  *
  * Everything before the next position has then been sent. Without changes, the message only reports progress. The
  * changes of a revision are in one message, unless they are very many or very large: the revision is complete once the
@@ -36,6 +37,7 @@ const WITHOUT_PREVIOUS = 8;
 
 const PUT = 1;
 const HAS_PREVIOUS = 2;
+const HAS_STAMP = 4;
 const MINIMUM_CHANGE_BYTES = 13;
 
 /** The parameters of a watch request. If `from` is null, the watch begins with the next change. */
@@ -72,12 +74,14 @@ export function readPosition(reader: ByteReader): HistoryPosition {
 export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch, withPrevious: boolean): void {
   writePosition(writer, next);
   writer.u32(changes.length);
-  for (const { key, revision, record, previous } of changes) {
+  for (const { key, revision, record, previous, deletion } of changes) {
     const shown = withPrevious ? previous : null;
-    writer.u8((record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS));
+    const isStamped = sendsStamp(writer, deletion);
+    writer.u8((record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (isStamped ? HAS_STAMP : 0));
     writer.u53(revision).bytes(key);
     if (record !== null) writeRecord(writer, record);
     if (shown !== null) writeRecord(writer, shown);
+    if (isStamped) writeStamp(writer, deletion);
   }
 }
 
@@ -92,7 +96,8 @@ export function readChanges(reader: ByteReader): ChangeBatch {
     const key = reader.bytes();
     const record = (flags & PUT) === 0 ? null : readRecord(reader);
     const previous = (flags & HAS_PREVIOUS) === 0 ? null : readRecord(reader);
-    changes.push({ key, revision, record, previous });
+    const deletion = (flags & HAS_STAMP) === 0 ? undefined : readStamp(reader);
+    changes.push({ key, revision, record, previous, deletion });
   }
   return { next, changes };
 }

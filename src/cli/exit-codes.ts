@@ -51,6 +51,8 @@ export function reportPartialFailure(error: unknown, state: string): number {
 }
 
 function advice({ code, kind, message, details }: SynodError): string {
+  if (code === "SYNOD_ERR_FORBIDDEN" && /\bserviceAccount:/.test(message))
+    return "With --kubernetes, name a ServiceAccount that has a rule: --service-account NAMESPACE/NAME.\n";
   if (code === "SYNOD_ERR_RESULT_LOST")
     return `It ran the steps in "${details?.["succeeded"] ? "then" : "else"}". Do not repeat it.\n`;
   if (kind.outcomeUnknown && kind.retryable) return "It may or may not have taken effect. It is safe to try again.\n";

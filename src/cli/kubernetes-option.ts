@@ -18,8 +18,12 @@ export function withKubernetesOptions(command: Command): Command {
   for (const option of kubeconfigOptions()) command.addOption(option);
   return command.option(
     "--service-account <name>",
-    "use a token of this ServiceAccount in that namespace (default: default)",
-    parseKubernetesName,
+    "use a token of this ServiceAccount; NAMESPACE/NAME for one in another namespace (default: default)",
+    (text) =>
+      text
+        .split(/(?<=^[^/]*)\//)
+        .map(parseKubernetesName)
+        .join("/"),
   );
 }
 

@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
-import { parseClusterId, withPoint } from "./restore-point.ts";
+import { parseClusterId, parseSince, timeOption, withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
@@ -38,7 +38,7 @@ export function kvCommand(): Command {
       )
       .action(async (key, flags, command) => (await import("./kv/write.ts")).del(key, flags, command)),
     readCommand("list")
-      .description("list keys with their revisions and sizes, or with their values")
+      .description("list keys with their sizes, times and authors, or with their values")
       .argument("[prefix]", "list only keys with this prefix", "")
       .option("--values", "print each key, a tab and its value")
       .option("--limit <count>", "list at most this many keys", parsePositive)
@@ -59,9 +59,11 @@ export function kvCommand(): Command {
       .addOption(yesOption())
       .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
     withEndpoint(new Command("history"))
-      .description("list the latest and the largest writes to a prefix, to find a mistake")
+      .description("show who changed the keys of a prefix, when and how: the latest and the largest writes")
       .argument("[prefix]", "list only writes to keys with this prefix", "")
       .option("--limit <count>", "list this many of each", parsePositive, 10)
+      .option("--since <time>", "list only writes from this time on, such as 2026-01-31T12:00:00Z, or 2h", parseSince)
+      .option("--archive <archive>", "read older writes from this directory or s3:// URL")
       .action(async (text, flags, command) => (await import("./kv/history.ts")).history(text, flags, command)),
     revertCommand(),
   ];
@@ -107,7 +109,9 @@ function revertCommand(): Command {
 }
 
 function revisionCommand(name: string): Command {
-  return withEndpoint(new Command(name)).option("--revision <revision>", "read as of this revision", parsePositive);
+  return withEndpoint(new Command(name))
+    .option("--revision <revision>", "read as of this revision", parsePositive)
+    .addOption(timeOption());
 }
 
 function readCommand(name: string): Command {

@@ -7,12 +7,15 @@ import { leaseToText } from "../store/leases/lease-text.ts";
 import { offerOf } from "../store/locks/recipe-names.ts";
 import { keyText } from "../client/values/key-text.ts";
 import type { ListedContender, LocksPage, LocksQuery } from "../store/queries.ts";
+import { tenureText } from "../console/tenure-text.ts";
 import { connectRaw } from "./connect.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
 import type { Report } from "../base/text/progress.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { withProgress } from "./progress.ts";
 import { formatTable } from "./table.ts";
+
+const HEAD = ["LOCK", "KIND", "STATE", "SINCE", "CLIENT", "TOKEN", "LEASE", "VALUE"];
 
 export function locksCommand(): Command {
   return withEndpoint(new Command("locks"))
@@ -28,16 +31,19 @@ async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { r
   const companionsOf = companionsIn(locks);
   const documents = locks.map((queue) => documentOf(queue, companionsOf));
   if (json === true) for (const each of documents) process.stdout.write(`${printableJson(each)}\n`);
-  else
-    process.stdout.write(formatTable(["LOCK", "KIND", "STATE", "TOKEN", "LEASE", "VALUE"], documents.flatMap(rowsOf)));
+  else process.stdout.write(formatTable(HEAD, documents.flatMap(rowsOf)));
 }
 
 function documentOf({ lock, title, holders, waiters }: ListedLock, companionsOf: ReturnType<typeof companionsIn>) {
-  const describe = ({ key, token, lease, value }: ListedContender) => ({
+  const describe = ({ key, token, lease, value, author, joinedMs, heldSinceMs, orEarlier }: ListedContender) => ({
     key: keyText(key),
     token,
     lease: leaseToText(lease),
     value: showBytes(value),
+    author,
+    joinedMs,
+    heldSinceMs,
+    orEarlier,
     ...(title.kind === "worker" && offerOf(showBytes(value))),
     with: companionsOf(lock, lease),
   });
@@ -46,10 +52,12 @@ function documentOf({ lock, title, holders, waiters }: ListedLock, companionsOf:
 
 function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<typeof documentOf>): string[][] {
   const what = limit !== undefined ? `${kind} of ${limit}` : partition !== undefined ? `${kind} ${partition}` : kind;
-  return [...holders, ...waiters].map(({ token, lease, value, with: others }, place) => [
+  return [...holders, ...waiters].map(({ token, lease, value, with: others, author = "-", ...tenure }, place) => [
     name,
     others.length === 0 ? what : `${what}, with ${others.join(", ")}`,
     place < holders.length ? "holds" : "waits",
+    tenureText(tenure, place < holders.length),
+    author,
     String(token),
     lease,
     value,

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { ID_PATTERN } from "../paxos/ids.ts";
-import { parsePositive } from "./value-parsers.ts";
+import { parsePositive, parseSeconds } from "./value-parsers.ts";
 
 /** Adds the options that choose a point in an archive. */
 export function withPoint(
@@ -10,12 +10,22 @@ export function withPoint(
 ): Command {
   return command
     .option("--revision <revision>", `use the state at this revision (${hint})`, parsePositive)
-    .addOption(
-      new Option("--time <time>", "use the state at this time by the leader's clock, such as 2026-01-31T12:00:00Z")
-        .argParser(parseTime)
-        .conflicts("revision"),
-    )
+    .addOption(timeOption())
     .option("--cluster <id>", cluster, parseTimelineId);
+}
+
+export function timeOption(): Option {
+  return new Option("--time <time>", "use the state at this time by the leader's clock, such as 2026-01-31T12:00:00Z")
+    .argParser(parseTime)
+    .conflicts("revision");
+}
+
+/** Parses a time, or a duration before now, to milliseconds since 1970. */
+export function parseSince(text: string): number {
+  return Math.max(
+    0,
+    /^[\d.]+(ms|s|m|h|d)$/.test(text) ? Date.now() - 1_000 * parseSeconds(text) : Date.parse(parseTime(text)),
+  );
 }
 
 function parseTime(text: string): string {

@@ -1,4 +1,5 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
+import { commandStart } from "../store/etcd-users/etcd-principal.ts";
 import { WriteAdmission } from "../engine/member/writes/write-admission.ts";
 import { CommandFields } from "../store/command-fields.ts";
 import { BY_CODE, COMMANDS } from "../store/command-table.ts";
@@ -17,6 +18,7 @@ export const INTERNALS = {
   WriteAdmission,
   NodeFileSystem,
   STATE_VERSIONS,
+  commandStart,
 };
 export type Internals = typeof INTERNALS;
 

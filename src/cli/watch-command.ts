@@ -7,6 +7,7 @@ import { keyBytes } from "../client/values/key-text.ts";
 import type { Change } from "../client/watches/change.ts";
 import type { WatchedRevision } from "../client/watches/watch.ts";
 import { printable, printableJson, showBytes } from "../base/text/printable.ts";
+import { timeText } from "../base/text/times.ts";
 import type { Client } from "../client/scoped-client.ts";
 import { pause } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -75,11 +76,11 @@ function jsonLine({ revision, changes }: WatchedRevision<Uint8Array>): string {
 }
 
 function changeDocument(change: Change<Uint8Array>): object {
-  const { type, key, previous } = change;
+  const { type, key, previous, timeMs, author } = change;
   return {
     type,
     ...keyDocument(keyBytes(key, "key")),
-    ...(change.type === "delete" ? {} : entryDocument(change)),
+    ...(change.type === "delete" ? { timeMs, author } : entryDocument(change)),
     ...(previous === null ? {} : { previous: entryDocument(previous) }),
   };
 }
@@ -88,12 +89,14 @@ function entryDocument(entry: Entry<Uint8Array>): object {
   return recordDocument({ ...entry, lease: leaseIdOf(entry.lease) });
 }
 
-/** One line for each change: `12 put config/color "red"`. */
+/** One line for each change: `12 put config/color "red" by token:deploy at 2026-01-31T12:00:00.000Z`. */
 function textLines({ changes }: WatchedRevision<Uint8Array>): string {
   return changes
-    .map(({ type, revision, key, value }) => {
+    .map(({ type, revision, key, value, timeMs, author }) => {
       const fields = [String(revision), type.padEnd("delete".length), printable(showBytes(keyBytes(key, "key")))];
       if (value !== null) fields.push(quoted(value));
+      if (author !== undefined) fields.push(`by ${printable(author)}`);
+      if (timeMs !== undefined) fields.push(`at ${timeText(timeMs)}`);
       return `${fields.join("  ")}\n`;
     })
     .join("");

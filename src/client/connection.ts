@@ -17,6 +17,7 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_OUTSTANDING,
   MAX_REPLY_BYTES,
+  PROTOCOL,
   PROTOCOL_HEADER,
   protocolOf,
   writeReadRequest,
@@ -134,7 +135,7 @@ export class ClientConnection {
     this.url = url;
     this.#events = events;
     this.#socket = openSocket(url, chooseCredentials(credentials), (error) => this.#failedToOpen(error), {
-      headers: cluster === null ? {} : { [CLUSTER_HEADER]: cluster },
+      headers: { [PROTOCOL_HEADER]: String(PROTOCOL), ...(cluster !== null && { [CLUSTER_HEADER]: cluster }) },
       perMessageDeflate: false,
       maxPayload: MAX_REPLY_BYTES,
       generateMask: leaveUnmasked,

@@ -1,4 +1,4 @@
-import { hexOf } from "./text.ts";
+import { hexOf } from "../base/text/byte-text.ts";
 
 export type Query = Readonly<Record<string, string | number | undefined>>;
 

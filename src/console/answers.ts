@@ -1,4 +1,6 @@
 // The answers of the local server. Keys and values are byte strings, with one character for each byte.
+import type { Deletion, Tenure } from "../store/queries.ts";
+import type { Stamp } from "../store/records.ts";
 
 /** The answer to `GET /console/api/NAME`, by name. */
 export interface Answers {
@@ -77,7 +79,7 @@ export interface Level {
   readonly keys: number;
 }
 
-export interface Version {
+export interface Version extends Stamp {
   readonly modRevision: number;
   readonly version: number;
   readonly lease: string | null;
@@ -90,6 +92,8 @@ export interface Versions {
   readonly versions: readonly Version[];
   /** Why the list goes back no further. */
   readonly end: "created" | "compacted" | "limit";
+  /** Why there is no version, if the history tells. */
+  readonly deletion?: Deletion | undefined;
 }
 
 export interface History {
@@ -98,7 +102,7 @@ export interface History {
   readonly chosen: Versions;
 }
 
-export interface Contender {
+export interface Contender extends Tenure, Pick<Stamp, "author"> {
   readonly key: string;
   readonly token: number;
   readonly lease: string;
@@ -111,7 +115,7 @@ export interface Lock {
   readonly name: string;
   /** The most holders of a semaphore. Null for a plain lock. */
   readonly limit: number | null;
-  /** The first contenders, starting with the holders. `companions` are the other locks on a contender's lease. */
+  /** The holders, and the first waiters. `companions` are the other locks on a contender's lease. */
   readonly queue: readonly (Contender & { readonly companions: readonly string[] })[];
   readonly holders: number;
   readonly waiters: number;

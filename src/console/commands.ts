@@ -1,5 +1,5 @@
 import type { Version } from "./answers.ts";
-import { decode, showKey } from "./text.ts";
+import { decode, showKey } from "../base/text/byte-text.ts";
 
 const NEW_VALUE = "NEW VALUE";
 

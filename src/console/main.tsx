@@ -3,7 +3,7 @@ import { useEffect } from "preact/hooks";
 import { type Address, linkTo, parseAddress } from "./address.ts";
 import { keepToken, useAnswer } from "./api.ts";
 import { Notices } from "./parts/notices.tsx";
-import { showKey } from "./text.ts";
+import { showKey } from "../base/text/byte-text.ts";
 import { Keys } from "./views/keys.tsx";
 import { Leases } from "./views/leases.tsx";
 import { Locks } from "./views/locks.tsx";

@@ -46,6 +46,8 @@ export interface CommandRules {
   needsLogTime?(command: Uint8Array): boolean;
   /** The first state version that supports the command. The command is refused until the state has that version. */
   versionOf?(command: Uint8Array): number;
+  /** The command without those optional parts that this state version does not know. It is sent in that form. */
+  downgrade?(command: Uint8Array, version: number): Uint8Array;
   /** Whether the command overtakes other writes on an overloaded member. */
   isUrgent?(command: Uint8Array): boolean;
   /**

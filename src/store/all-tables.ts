@@ -47,13 +47,14 @@ export interface StateBytes {
   readonly store: number;
   /** The memory that deleting all keys would add to `store`, until the next compaction. */
   readonly deletions: number;
-  /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
+  /** Sessions, idempotency keys, leases, users and the names of authors. They are objects on the JavaScript heap. */
   readonly heap: number;
 }
 
 export function measureTables(tables: StateTables, sessionBytes: number): StateBytes {
   const { keys, idempotencyKeys, leases, leasedKeys, users, tokens } = tables;
-  const { current, history, uncompacted, leftOver, allocated, deletions } = keys.bytes;
+  const { current, history, uncompacted, leftOver, allocated, deletions, authors } = keys.bytes;
+  const logins = users.bytes + tokens.bytes;
   return {
     current,
     history,
@@ -61,7 +62,7 @@ export function measureTables(tables: StateTables, sessionBytes: number): StateB
     leftOver,
     store: allocated,
     deletions,
-    heap: idempotencyKeys.bytes + sessionBytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
+    heap: idempotencyKeys.bytes + sessionBytes + leases.bytes + leasedKeys.bytes + logins + authors,
   };
 }
 

@@ -28,6 +28,13 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
         type: "locks",
         ...(yield* readAt(keys, query, (at) => listLocks(keys, { ...query, revision: at }, logTimeMs))),
       };
+    case "history":
+      return { type: "history", ...(yield* keys.store.past.survey(query, revision)) };
+    case "deletion":
+      checkRevision(keys.store, query.revision, query);
+      return { type: "deletion", revision, deletion: keys.store.past.deletion(query.key, query.revision || revision) };
+    case "size":
+      return { type: "size", revision, bytes: yield* keys.prefixSizes.of(query.prefix) };
     case "lease": {
       const lease = keys.leases.get(query.id);
       if (lease === undefined) return { type: "lease", revision, lease: null, keys: [], more: false };

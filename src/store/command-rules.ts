@@ -2,6 +2,7 @@ import type { CommandRules } from "../engine/state-machine.ts";
 import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "./command-table.ts";
 import { growsState } from "./commands-that-grow.ts";
 import { joinRenewals } from "./leases/joined-renewals.ts";
+import { forVersion } from "./owners/author.ts";
 import { commandStart } from "./etcd-users/etcd-principal.ts";
 
 /** Describes the store's commands to the engine. */
@@ -10,6 +11,7 @@ export const STORE_COMMANDS: CommandRules = {
   isSafeToRetry,
   needsLogTime,
   versionOf: stateVersionOf,
+  downgrade: forVersion,
   // Renewals have priority, so that a flood of other writes cannot make a lease expire.
   isUrgent: (command) => traitsOf(command) === COMMANDS.renewLease,
   isLeaderOnly: (command) => traitsOf(command)?.sender === "leader",

@@ -1,5 +1,6 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import { ENGINE_COMMANDS } from "../engine/state/commands.ts";
+import { AUTHOR_CODE, AUTHORS_SINCE } from "./owners/author.ts";
 import type { Result } from "./results.ts";
 import { commandStart } from "./etcd-users/etcd-principal.ts";
 
@@ -132,7 +133,7 @@ export const COMMANDS = {
     metric: "alarm",
   },
   setForkAlarm: { ...ENGINE_COMMANDS.setForkAlarm, since: 1, result: "forkAlarmSet", metric: "alarm" },
-  // Codes 14 and 15 are skipped, because `ETCD_PRINCIPAL_CODE` and `OWNER_CODE` use them for a command's prefixes.
+  // Codes 14, 15 and 17 mark a command's prefixes: see `ETCD_PRINCIPAL_CODE`, `OWNER_CODE` and `AUTHOR_CODE`.
   swapAttributes: {
     code: 16,
     since: 1,
@@ -171,9 +172,9 @@ export function traitsOf(command: Uint8Array): CommandTraits | undefined {
   return BY_CODE[command[commandStart(command)] as number];
 }
 
-/** The first state version that knows this encoded command. */
+/** The first state version that knows this encoded command, and all of its prefixes. */
 export function stateVersionOf(command: Uint8Array): number {
-  return traitsOf(command)?.since ?? STATE_VERSIONS.first;
+  return Math.max(traitsOf(command)?.since ?? STATE_VERSIONS.first, command[0] === AUTHOR_CODE ? AUTHORS_SINCE : 0);
 }
 
 /** Whether this encoded command may be sent again when its outcome is unknown (rule 22, exactly once). */

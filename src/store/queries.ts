@@ -1,5 +1,5 @@
-import { oneKey } from "./key-range.ts";
-import type { LeaseId, RangeItem, RangeQuery, RangeResult } from "./records.ts";
+import { type KeyRange, oneKey } from "./key-range.ts";
+import type { LeaseId, RangeItem, RangeQuery, RangeResult, Stamp } from "./records.ts";
 
 /** A read-only query of the state. */
 export type Query =
@@ -12,19 +12,58 @@ export type Query =
   | { readonly type: "leases"; readonly after?: LeaseId }
   /** The remaining time of keys that were put with a TTL. */
   | { readonly type: "ttls"; readonly keys: readonly Uint8Array[] }
+  /** The bytes under a prefix, as quotas count them. */
+  | { readonly type: "size"; readonly prefix: Uint8Array }
+  /** Who deleted a key that does not exist at `revision`. 0 means now. */
+  | { readonly type: "deletion"; readonly key: Uint8Array; readonly revision: number }
+  | HistoryQuery
   | LocksQuery;
+
+/** Where `timeMs` lies in the history, and who has filled the history of a range. */
+export interface HistoryQuery extends KeyRange {
+  readonly type: "history";
+  readonly timeMs: number;
+}
+
+export interface HistorySurvey {
+  readonly revision: number;
+  /** The oldest revision that can be read. */
+  readonly oldest: number;
+  /** The time of the oldest change that has one. */
+  readonly firstMs: number | undefined;
+  /** The last revision whose time is at most the query's. 0 if there is none. */
+  readonly lastEarlier: number;
+  /** The first revision with a later time, or else the next one. It is below `lastEarlier` if a clock went back. */
+  readonly firstLater: number;
+  /** The memory of the versions that each author has replaced or deleted, the largest first. */
+  readonly authors: readonly (Pick<Stamp, "author"> & { readonly bytes: number })[];
+}
+
+export interface Deletion extends Stamp {
+  readonly revision: number;
+}
 
 /** The locks whose whole queue lies under `prefix`. `limit` counts contenders, and the `revision` 0 means now. */
 export interface LocksQuery extends Pick<RangeQuery, "revision" | "limit"> {
   readonly type: "locks";
   readonly prefix: Uint8Array;
-  /** Lists only the first contenders of each lock, and only the start of their values. */
+  /** Lists only the holders and the first waiters of each lock, and only the start of their values. */
   readonly brief: boolean;
   /** The `next` of the previous page: the key at which the scan goes on, and the place in that key's queue. */
   readonly from?: { readonly start: Uint8Array; readonly skip: number };
 }
 
-export interface ListedContender extends Pick<RangeItem, "key" | "value" | "lease"> {
+/** Since when a contender waits or holds, as far as the history tells. In milliseconds since 1970. */
+export interface Tenure {
+  /** When it joined the queue. */
+  readonly joinedMs?: number | undefined;
+  /** When a holder's turn came. */
+  readonly heldSinceMs?: number | undefined;
+  /** Set if the turn is compacted. It came at `heldSinceMs` or earlier. */
+  readonly orEarlier?: true | undefined;
+}
+
+export interface ListedContender extends Pick<RangeItem, "key" | "value" | "lease" | "author">, Tenure {
   readonly token: number;
   /** The contender's index in its queue, and the length of that queue. */
   readonly place: number;
@@ -69,6 +108,10 @@ export type QueryResult =
     }
   /** For each key, in milliseconds. Null if the key is missing, has no lease, or is on a granted one. */
   | { readonly type: "ttls"; readonly revision: number; readonly remainingMs: readonly (number | null)[] }
+  | { readonly type: "size"; readonly revision: number; readonly bytes: number }
+  /** Null if the key exists, never existed, or if its deletion is compacted. */
+  | { readonly type: "deletion"; readonly revision: number; readonly deletion: Deletion | null }
+  | ({ readonly type: "history" } & HistorySurvey)
   | ({ readonly type: "locks" } & LocksPage);
 
 /** The query for one key. Its result has one item, or none if there is no such key. */

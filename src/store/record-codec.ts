@@ -1,5 +1,6 @@
 import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { decodeAuthor } from "./owners/author.ts";
 import {
   type KeyRecord,
   NO_LEASE,
@@ -8,6 +9,7 @@ import {
   type RangeQuery,
   type RangeResult,
   type RevisionFilter,
+  type Stamp,
 } from "./records.ts";
 
 /*
@@ -17,7 +19,9 @@ import {
  *     query    flags u8, start bytes, end bytes, then the fields whose flags are set:
  *                revision u53, limit u53, filter (four u53), order u8
  *     result   revision u53, count u53, more u8, items u32, (key bytes, record) each
- *     record   createRevision u53, modRevision u53, version u53, hasLease u8, lease i64 if so, value bytes
+ *     record   createRevision u53, modRevision u53, version u53, flags u8, lease i64 if flag 1 is set, value bytes,
+ *              stamp if flag 2 is set
+ *     stamp    time u53, author text (empty: unknown)
  */
 
 type RangeOperation = { readonly type: "range" } & RangeQuery;
@@ -31,6 +35,9 @@ const HAS_FILTER = 16;
 const HAS_ORDER = 32;
 const DATA_ONLY = 64;
 const LEASED_ONLY = 128;
+
+const HAS_LEASE = 1;
+const HAS_STAMP = 2;
 
 const DESCENDING = 128;
 /** Only append: a field's index is its number in an encoded query. */
@@ -123,17 +130,44 @@ export function readItems(reader: ByteReader): RangeItem[] {
   return reader.list(4 + MINIMUM_RECORD_BYTES, () => ({ key: reader.bytes(), ...readRecord(reader) }));
 }
 
+/** A writer that leaves out stamps, for a client whose version of the protocol does not know them. */
+export class WriterWithoutStamps extends ByteWriter {}
+
+/** Whether there is a stamp to send with this writer. */
+export function sendsStamp(writer: ByteWriter, stamp: Stamp | undefined): stamp is Stamp {
+  return stamp?.timeMs !== undefined && !(writer instanceof WriterWithoutStamps);
+}
+
+export function writeStamp(writer: ByteWriter, { timeMs = 0, author = "" }: Stamp): void {
+  writer.u53(timeMs).text(author);
+}
+
+export function readStamp(reader: ByteReader): Stamp {
+  return { timeMs: reader.u53(), author: readAuthor(reader) };
+}
+
+export function readAuthor(reader: ByteReader): string | undefined {
+  const bytes = reader.bytes();
+  return bytes.length === 0 ? undefined : decodeAuthor(bytes);
+}
+
 export function writeRecord(writer: ByteWriter, record: KeyRecord): void {
+  const stamp = sendsStamp(writer, record) ? HAS_STAMP : 0;
   writer.u53(record.createRevision).u53(record.modRevision).u53(record.version);
-  if (record.lease === NO_LEASE) writer.u8(0);
-  else writer.u8(1).i64(record.lease);
+  if (record.lease === NO_LEASE) writer.u8(stamp);
+  else writer.u8(stamp | HAS_LEASE).i64(record.lease);
   writer.bytes(record.value);
+  if (stamp !== 0) writeStamp(writer, record);
 }
 
 export function readRecord(reader: ByteReader): KeyRecord {
   const createRevision = reader.u53();
   const modRevision = reader.u53();
   const version = reader.u53();
-  const lease = reader.boolean() ? reader.i64() : NO_LEASE;
-  return { createRevision, modRevision, version, lease, value: reader.bytes() };
+  const flags = reader.u8();
+  if (flags > (HAS_LEASE | HAS_STAMP)) throw new DecodeError(`unknown flags of a record: ${flags}`);
+  const lease = flags & HAS_LEASE ? reader.i64() : NO_LEASE;
+  const value = reader.bytes();
+  if (!(flags & HAS_STAMP)) return { createRevision, modRevision, version, lease, value };
+  return { createRevision, modRevision, version, lease, value, timeMs: reader.u53(), author: readAuthor(reader) };
 }

@@ -5,11 +5,19 @@ export type LeaseId = bigint;
 
 export const NO_LEASE: LeaseId = 0n;
 
+/** When a version was written, and by whom. Both are unknown if the state had version 1 then, or it was imported. */
+export interface Stamp {
+  /** Milliseconds since 1970, by the leader's clock. A later revision can have an earlier time. */
+  readonly timeMs?: number | undefined;
+  /** The principal that a member verified, such as `token:deploy`, or `expiry` if a lease ran out. */
+  readonly author?: string | undefined;
+}
+
 /**
  * A key's value and revisions at some revision of the store. `value` is a view whose bytes never change; readers must
  * not write to it.
  */
-export interface KeyRecord {
+export interface KeyRecord extends Stamp {
   readonly value: Uint8Array;
   /** The revision that created the key. */
   readonly createRevision: number;
@@ -102,4 +110,6 @@ export interface StoredVersion extends KeyVersion {
 export interface Change extends KeyVersion {
   /** The key's record before the change; null if it did not exist, or if that record was compacted. */
   readonly previous: KeyRecord | null;
+  /** Only a deletion has this. The stamp of a put is in its record. */
+  readonly deletion?: Stamp | undefined;
 }

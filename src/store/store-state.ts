@@ -24,7 +24,8 @@ import { endExpiredLeases } from "./leases/lease-expiry.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
-import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owner.ts";
+import { AUTHOR_CODE, authorEnd, authorOf, AUTHORS_SINCE, EXPIRY, yieldsToLogins } from "./owners/author.ts";
+import { NOBODY, type Owner, OWNER_CODE, ownerOf, prefixEnd } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, refusedAtLimit, remembered, type Result, STORE_RESULTS, type StoreResult } from "./results.ts";
@@ -41,6 +42,7 @@ import { joinsBehindWaiter } from "./locks/late-join.ts";
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./mvcc/key-store.ts";
+import { STAMP_WORDS } from "./mvcc/version-layout.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./transactions/weight.ts";
@@ -163,7 +165,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   override get memory(): StateMemory {
     const { heap, store, history, leftOver, deletions } = this.bytes;
-    return { heap, buffers: store, expendable: history, leftOver, deletions };
+    const stamps = this.version < AUTHORS_SINCE ? 0 : this.#store.size * STAMP_WORDS * 4;
+    return { heap, buffers: store, expendable: history, leftOver, deletions: deletions + stamps };
   }
 
   protected override get ownTables(): readonly StateTable[] {
@@ -248,13 +251,21 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   protected override execute(bytes: Uint8Array): Execution<StoreResult> {
-    const hasOwner = bytes[0] === OWNER_CODE;
-    this.#owner = hasOwner ? ownerOf(bytes) : NOBODY;
-    const command = hasOwner ? bytes.subarray(ownerEnd(bytes)) : bytes;
+    this.#stampAs(bytes[0] === AUTHOR_CODE ? authorOf(bytes) : undefined);
+    if (this.users.enabled && yieldsToLogins(bytes)) return { type: "denied", reason: "noUser" };
+    const ownerStart = authorEnd(bytes);
+    const ownerEnd = prefixEnd(bytes, ownerStart, OWNER_CODE);
+    this.#owner = ownerEnd > ownerStart ? ownerOf(bytes.subarray(ownerStart)) : NOBODY;
+    const command = ownerEnd === 0 ? bytes : bytes.subarray(ownerEnd);
     this.#hasEtcdPrincipal = command[0] === ETCD_PRINCIPAL_CODE;
     if (this.#hasEtcdPrincipal) return this.#applyForEtcdPrincipal(command);
     this.#fields.parse(command);
     return this.#applyParsed(command);
+  }
+
+  /** Gives the writes that follow this author, and the time of the current entry. */
+  #stampAs(author: string | undefined): void {
+    if (this.version >= AUTHORS_SINCE) this.#store.stamp = { timeMs: this.loggedAtMs, author };
   }
 
   /**
@@ -266,6 +277,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
     const principal = principalOf(bytes);
+    if (enabled && principal.user !== "") this.#stampAs(`etcdUser:${principal.user}`);
     // Limit the leases of a read-only user. etcd lets every user grant leases, but one that may write no key must not
     // be able to fill the memory quota with them.
     if (this.#fields.code === COMMANDS.grantLease.code && !this.#owner.confined && isReadOnly(this.users, principal))
@@ -421,6 +433,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   /** Ends the leases that have expired. */
   protected override timeAdvanced(elapsedMs: number): Steps<void> | null {
     if (this.#tables.leases.firstExpired(this.logTimeMs) === null) return null;
+    this.#stampAs(EXPIRY);
     return this.#changeKeys(endExpiredLeases(this.#keys, this.logTimeMs, elapsedMs, this.#lastRevision));
   }
 

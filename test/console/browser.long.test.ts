@@ -7,7 +7,7 @@ import { requestTo } from "../../src/console/server/link-token.ts";
 import { serveLive } from "../../src/local/dev/live-server.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/local/dev/manager-api.ts";
-import { showKey } from "../../src/console/text.ts";
+import { showKey } from "../../src/base/text/byte-text.ts";
 import { SynodClient } from "../../src/index.ts";
 import { setDefaultCredentials } from "../../src/security/credentials/credentials.ts";
 import { Scratch } from "../harness/program.ts";
@@ -74,6 +74,8 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await page.reload();
       await shows(page, /-\s+"seats": 1\s+\+\s+"seats": 2/);
       await expectAccessible(page);
+      expect(await page.locator("mark").allInnerTexts()).toEqual(["1", "2"]);
+      await shows(page, /written at revision \d+ · 20\S+Z by anonymous/);
       await page.goBack();
       await link(page, "Hex").click();
       await page.getByRole("link", { name: /^Version 1/ }).click();
@@ -82,7 +84,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await shows(page, /Revision \d+ was compacted.*Earlier versions were compacted/s);
       await client.delete("shop/config");
       await go(page, "keys?key=shop/config");
-      await shows(page, /There are no keys here.*This key does not exist/s);
+      await shows(page, /There are no keys here.*This key was deleted at revision \d+: 20\S+Z by anonymous/s);
       await page.getByRole("spinbutton").fill(String(revision));
       await page.keyboard.press("Enter");
       await shows(page, '"seats": 2');
@@ -169,6 +171,33 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await shows(page, /0 waiters.*holds\s+ben/s);
       await expect(anna.release()).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
       await (await ben).release();
+      expect(errors).toEqual([]);
+    });
+
+    it("compares any two versions, and shows where a long line differs", async () => {
+      const revisions = [];
+      for (const end of ["one", "two", "six"])
+        revisions.push((await client.put("long", "x".repeat(5_000) + end)).revision);
+      const { page, errors } = await open(cluster.consoleLink, WIDE);
+      await go(page, "keys?key=long");
+      await page.getByLabel("Compare with revision").fill(String(revisions[0]));
+      await page.keyboard.press("Tab");
+      await shows(page, /-\s+…x{30}one\s+\+\s+…x{30}six/);
+      expect(await page.locator("mark").allInnerTexts()).toEqual(["one", "six"]);
+      expect(errors).toEqual([]);
+    });
+
+    it("shows all holders and the waiters of a large semaphore, and how to free a place", async () => {
+      for (let id = 101; id <= 115; id++) {
+        await client.grantLease({ id: `${id}`, ttlMs: 600_000 });
+        await client.put(`pool/~synod-limit/12/${id}`, `job-${id}`, { lease: `${id}` });
+      }
+      const { page, errors } = await open(cluster.consoleLink, WIDE);
+      await go(page, "locks?prefix=pool");
+      await shows(page, /12 of 12 taken 3 waiters.*(waits\s+job-11[345]\s+anonymous\s+20\S+Z \(.*? ago\).*){3}/s);
+      await page.getByRole("button", { name: "Free" }).last().click();
+      await shows(page, "lease revoke 112");
+      await expectAccessible(page);
       expect(errors).toEqual([]);
     });
 

@@ -1,4 +1,4 @@
-import { encode } from "../../src/console/text.ts";
+import { encode } from "../../src/base/text/byte-text.ts";
 
 /** Keys as byte strings, aimed at a browser, a URL, a shell and the CLI's own options. */
 export const HOSTILE_KEYS = [

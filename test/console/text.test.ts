@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { linkTo, parseAddress } from "../../src/console/address.ts";
-import { diffRows, formatsOf, MAX_ROWS, valueRows } from "../../src/console/lines.ts";
-import { encode, parseKey, showKey } from "../../src/console/text.ts";
+import { diffRows, formatsOf, MAX_ROWS, valueRows } from "../../src/base/text/value-lines.ts";
+import { encode, parseKey, showKey } from "../../src/base/text/byte-text.ts";
 import { HOSTILE_KEYS } from "./hostile.ts";
 
 const MIB = 2 ** 20;

@@ -57,8 +57,14 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     expect((await readSlowly(cluster.name, here().place.namespace)).slice(-80)).toMatch(/"exportedKeys":150.*\n$/);
 
     const [undo = ""] = undoLines(await person.run(`synod ${where} kv del --prefix p/`));
-    expect(await person.run(`synod kv history p/ ${where}`)).toMatch(/ 150 +0 +0 +p\/100/);
+    expect(await person.run(`synod kv history p/ ${where}`)).toMatch(/Author: serviceAccount:.*in all 150 deleted/s);
     await person.run(`synod ${where} compact`);
+    const older = await person.run(
+      `synod kv history p/ --since 1h ${where} --service-account ${here().place.namespace}/default`,
+    );
+    expect(older).toMatch(/in all 150 deleted.*created p\/100.*The archive added/s);
+    const refusal = await person.run(`synod status ${where} --service-account kube-public/default`, 1);
+    expect(refusal).toMatch(/FORBIDDEN: serviceAccount:kube-public\/default.*--service-account NAMESPACE\/NAME/s);
     expect(await person.run(undo)).toMatch(/no longer has.*Chose revision.*Reverted 150 keys/s);
     await person.run(`synod ${where} kv export > reverted`);
     expect(readFileSync(join(person.directory, "reverted"), "utf8").startsWith(LINES)).toBe(true);

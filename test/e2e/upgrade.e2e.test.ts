@@ -36,7 +36,7 @@ describe("upgrading a cluster to the next release", () => {
 
     const fromNs = load.nowNs();
     const values = imageValues(NEXT_IMAGE) as Readonly<Record<string, unknown>>;
-    await release.upgrade({ ...values, cluster: { security, holdStateVersion: 1 } });
+    await release.upgrade({ ...values, cluster: { security, holdStateVersion: 2 } });
     await cluster.view.until("every pod runs the new image", ROLL_BOUND_MS, () =>
       cluster.pods.every(({ spec }) => spec?.containers[0]?.image === NEXT_IMAGE) ? null : "some do not",
     );
@@ -78,7 +78,7 @@ describe("upgrading a cluster to the next release", () => {
     await cluster.patchSpec({ image: IMAGE });
     await view.until("the condition Degraded says why the rollback stops", ROLL_BOUND_MS, () => {
       const { message = "" } = cluster.condition("Degraded") ?? {};
-      return message.includes("has state version 2") ? null : message;
+      return message.includes("has state version 3") ? null : message;
     });
     expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === NEXT_IMAGE)).toHaveLength(2);
     await load.end();

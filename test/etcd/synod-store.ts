@@ -48,9 +48,9 @@ export class SynodStore {
   #read(query: Query): Answer {
     const answer = this.state.answer(query);
     if (answer.type === "range") return answer;
-    if (answer.type === "ttls" || answer.type === "locks") throw new Error("etcd has no such request");
     if (answer.type === "leases")
       return { type: "leases", ids: answer.leases.map(({ id }) => id).toSorted(compareIds) };
+    if (answer.type !== "lease") throw new Error("etcd has no such request");
     return { type: "lease", ttlMs: answer.lease?.ttlMs ?? null, keys: answer.keys };
   }
 

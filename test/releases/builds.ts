@@ -15,13 +15,15 @@ const CACHE = process.env["SYNOD_RELEASES"] ?? join(homedir(), ".cache", "synod-
 /** One version of synod, ready to run. */
 export interface Build {
   readonly version: string;
+  /** Its sources, with the chart and the Dockerfile. */
+  readonly directory: string;
   /** The command `synod`. */
   readonly synod: readonly string[];
   /** It has the types of this clone, so the compiler does not notice a method that an older release lacks. */
   readonly SynodClient: typeof SynodClient;
 }
 
-export const THIS_BUILD: Build = { version: VERSION, synod: SYNOD, SynodClient };
+export const THIS_BUILD: Build = { version: VERSION, directory: ROOT, synod: SYNOD, SynodClient };
 
 /** Builds a release, by default the newest one, unless it is in the cache. That needs Git's history and npm's registry. */
 export async function buildRelease(wanted?: string): Promise<Build> {
@@ -31,6 +33,7 @@ export async function buildRelease(wanted?: string): Promise<Build> {
   if (!existsSync(directory)) await buildCommit(release.commit, directory);
   return {
     version: release.version,
+    directory,
     synod: [process.execPath, join(directory, "bin/synod.mjs")],
     // With `import`, vitest would transform the bundle.
     SynodClient: createRequire(import.meta.url)(join(directory, "dist/index.js")).SynodClient,

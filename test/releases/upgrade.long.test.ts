@@ -43,11 +43,16 @@ async function startPrevious(secured: boolean) {
 }
 
 /** Updates one member at a time. `meanwhile` runs while each is down, and again when it is back. */
-async function update(cluster: MixedCluster, meanwhile = async (): Promise<void> => {}): Promise<void> {
+async function update(
+  cluster: MixedCluster,
+  meanwhile = async (): Promise<void> => {},
+  flags: readonly string[] = [],
+): Promise<void> {
   for (const name of NAMES) {
     await cluster.members.stop(name);
     await meanwhile();
-    await cluster.start(THIS_BUILD, [name]);
+    await cluster.launch(THIS_BUILD, name, flags);
+    await cluster.start(THIS_BUILD, []);
     await meanwhile();
   }
   await expectVersions(cluster, THIS_BUILD);
@@ -100,9 +105,9 @@ async function whileWriting(
   return acknowledged;
 }
 
-it("secured data stays closed after an update, and the previous release still starts on it", async () => {
+it("secured data stays closed after an update, and the previous release starts on it while the state version is held", async () => {
   const { cluster, stored } = await startPrevious(true);
-  await update(cluster);
+  await update(cluster, undefined, ["--hold-state-version", "1"]);
   await cluster.members.stopAll();
   await cluster.start(previous);
   expect(await readStore(cluster.client(previous), stored.revision)).toEqual(stored);

@@ -9,7 +9,7 @@ import type { BackupStore } from "../files/backup-store.ts";
 import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
 import { CHOOSE_ONE, describeTimeline, endsSeen, leftOutBy, noRestorePoint } from "./choose-timeline.ts";
 import { choosePoint, type Point } from "./choose-point.ts";
-import { readStored, replay } from "./replay.ts";
+import { type Follower, readStored, replay } from "./replay.ts";
 import { reading } from "../files/local-files.ts";
 
 // A location is a path, or s3://BUCKET/PATH. Anything else that looks like a URL gets `SYNOD_ERR_BAD_REQUEST`.
@@ -41,13 +41,23 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
  * Builds the state at a point of an archive in memory, or reads a single backup. `-` is standard input. Throws
  * `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP`, and any error from the store.
  */
-export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
+export async function readBackup(
+  location: string,
+  point: Point = {},
+  narrator = SILENT,
+  follower?: Follower,
+): Promise<ReadBackup> {
   if (location === "-" || !(await isDirectory(location)))
     return requirePoint(await readFile(location, narrator), point);
-  return readArchive(await openStore(location), point, narrator);
+  return readArchive(await openStore(location), point, narrator, follower);
 }
 
-export async function readArchive(store: BackupStore, point: Point, narrator = SILENT): Promise<ReadBackup> {
+export async function readArchive(
+  store: BackupStore,
+  point: Point,
+  narrator = SILENT,
+  follower?: Follower,
+): Promise<ReadBackup> {
   const listed = await narrator.progress("listing the archive", () => readCatalog(store));
   const [catalog, chosen] = await relisting(listed, async (each) => [each, await choosePoint(each, point)] as const);
   const { revision, timeline } = chosen;
@@ -58,7 +68,7 @@ export async function readArchive(store: BackupStore, point: Point, narrator = S
     narrator.warn(`This leaves out cluster ${await describeTimeline(catalog, other)}, which has no successor.`);
   for (const problem of [...problemsOf(timeline), ...unreadableIn(catalog)]) narrator.warn(problem);
   return {
-    ...(await replay(catalog, chosen, narrator)),
+    ...(await replay(catalog, { ...chosen, follower }, narrator)),
     timeline: timeline.id,
     highestRevision: Math.max(...catalog.timelines.map(({ end }) => end.revision)),
     archive: { ends: endsSeen(catalog, timeline), byClusterId: point.cluster !== undefined },

@@ -16,14 +16,24 @@ const RECLAIM_STEPS = 1_024;
 /** How many full backups a restore tries as the starting point of its replay, newest first. */
 const MAX_BASES = 2;
 
+/** Follows a replay, which then starts at the last full backup before `sinceMs`, or else at the first. */
+export interface Follower {
+  readonly sinceMs: number;
+  /** Called with the state of the full backup, and after each entry. */
+  applied(state: StoreState): void;
+}
+
+type Goal = ChosenPoint & { readonly follower?: Follower | undefined };
+
 /**
  * Reads a full backup, and applies the log after it. A corrupt file is only a warning if the point does not need it.
  * Throws `SYNOD_ERR_BAD_BACKUP`, `SYNOD_ERR_VERSION`, and any error from the store.
  */
-export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narrator): Promise<ReadBackup> {
+export async function replay(catalog: Catalog, goal: Goal, narrator: Narrator): Promise<ReadBackup> {
   const { store } = catalog;
   const { timeline, revision, rules, leastSlot, lastSlot } = goal;
   const { state, facts } = await readBase(store, goal, narrator);
+  goal.follower?.applied(state);
   const corruption = new Set<string>();
   await narrator.progress("replaying the log", (report) =>
     // After a new listing, the replay continues from the state that it has reached. If it started over, each attempt
@@ -68,13 +78,14 @@ export async function readStored(store: BackupStore, name: string, { progress }:
 
 async function readBase(
   store: BackupStore,
-  { timeline, lastSlot, revision }: ChosenPoint,
+  { timeline, lastSlot, revision, follower }: Goal,
   narrator: Narrator,
 ): Promise<ReadBackup> {
   const { files = [] } = rangeWith(timeline, { slot: lastSlot }) ?? {};
   const bases = files.filter((file) => isBackup(file) && file.slot <= lastSlot && file.revision <= revision);
   const corruption: string[] = [];
-  for (const base of bases.slice(-MAX_BASES).reverse()) {
+  const earlier = bases.filter(({ latestMs }) => latestMs < (follower?.sinceMs ?? Infinity));
+  for (const base of earlier.length > 0 ? earlier.slice(-MAX_BASES).reverse() : bases.slice(0, MAX_BASES)) {
     const backup = await orCorruption(store, base, readStored(store, base.name, narrator));
     if (typeof backup !== "string") {
       for (const message of corruption) narrator.warn(`${message} An older backup and the log replace it.`);
@@ -93,7 +104,7 @@ function apply(
   state: StoreState,
   source: ArchiveFile,
   entries: readonly LogEntry[],
-  goal: ChosenPoint,
+  goal: Goal,
   ends: ReadonlyMap<number, readonly ArchiveFile[]>,
 ): "done" | "more" {
   for (const entry of entries.filter(({ slot }) => slot > state.slot)) {
@@ -104,6 +115,7 @@ function apply(
     if (version !== null && state.revision === goal.revision && state.slot >= goal.leastSlot) return "done";
     if (version !== null) throw unknownVersion(version, state.revision);
     state.applySlot(entry.slot, commands, isBeyond ? goal.revision : Infinity);
+    goal.follower?.applied(state);
     while (state.reclaim(RECLAIM_STEPS));
     if (isBeyond) return "done";
     if (entry.checksum !== state.checksum)

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { assert } from "../../base/codec/assert.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator, Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { pagesOf } from "../../client/values/pages.ts";
@@ -10,6 +10,7 @@ import { type PointFlags, pointOf } from "../restore/point-flags.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { ALL_KEYS, type KeyRange, rangeAfter } from "../../store/key-range.ts";
 import { type Keys, saveKeys, stateOf } from "./key-file.ts";
+import { revisionAt } from "./revision-at.ts";
 
 const PAGE_KEYS = 1_000;
 
@@ -69,21 +70,21 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
       ({ state }) => saveKeys(path, keysInState(state, range)),
       keepCopy,
     );
-  if (revision !== undefined && point.cluster === cluster) {
+  if (point.cluster === cluster) {
     try {
+      const past = revision ?? (await revisionAt(client, range, time as string));
       return await narrator.progress("reading the history", (report) =>
-        saveKeys(path, keysInCluster(client, range, revision, report)),
+        saveKeys(path, keysInCluster(client, range, past, report)),
       );
     } catch (error) {
-      if (!(error instanceof SynodError && error.code === "SYNOD_ERR_COMPACTED")) throw error;
-      const gone = `The cluster's history no longer has revision ${revision}.`;
+      if (!hasCode(error, "SYNOD_ERR_COMPACTED", "SYNOD_ERR_UPDATING")) throw error;
+      const gone = revision === undefined ? error.message : `The cluster's history no longer has revision ${revision}.`;
       if (existsSync(path)) return narrator.say(`${gone} An earlier run has copied its keys.`);
       if (inJob === undefined)
         throw new SynodError(error.code, `${gone} Name an archive with --archive. Nothing was changed.`);
       narrator.say(gone);
     }
   }
-  if (inJob === undefined)
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time and --cluster need --archive or --kubernetes.");
+  if (inJob === undefined) throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--cluster needs --archive or --kubernetes.");
   await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report))).catch(keepCopy);
 }

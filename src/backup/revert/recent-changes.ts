@@ -1,9 +1,10 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import type { Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { LiveChanges } from "../../client/watches/live-changes.ts";
 import type { KeyRange } from "../../store/key-range.ts";
-import { type Change, NO_LEASE } from "../../store/records.ts";
+import type { Change } from "../../store/records.ts";
+import { WriteLog, type Writes } from "./write-log.ts";
 
 /**
  * Give up if the watch is silent for this long, because it would retry forever. Members report its progress at least
@@ -11,79 +12,75 @@ import { type Change, NO_LEASE } from "../../store/records.ts";
  */
 const SILENCE_MS = 30_000;
 
-/** The effect of one revision on the keys that a revert can put back. */
-export interface RevisionSummary {
-  readonly revision: number;
-  readonly firstKey: Uint8Array;
-  readonly counts: Record<"deleted" | "changed" | "created", number>;
+/** Which writes `synod kv history` lists. One without a time is listed unless it is known to be too old. */
+export interface Selection {
+  readonly range: KeyRange;
+  readonly limit: number;
+  readonly sinceMs: number;
 }
 
-export interface RecentChanges {
-  /** The oldest revision that the cluster can still read. */
-  readonly oldest: number;
-  readonly total: number;
-  /** In ascending order. */
-  readonly shown: readonly RevisionSummary[];
-}
-
-/**
- * Finds the last `limit` revisions that changed a range, and the `limit` that deleted or overwrote most keys, so that a
- * busy writer cannot hide a large delete.
- */
+/** The writes from revision `first` on, or from a later one if that is compacted. The result says which. */
 export async function recentChanges(
   client: RawClient,
-  range: KeyRange,
-  limit: number,
+  { range, limit, sinceMs }: Selection,
+  first: number,
   report: Report,
-): Promise<RecentChanges> {
+): Promise<Writes & { readonly first: number }> {
   const { revision: newest } = await client.read({ ...range, type: "range", revision: 0, limit: 1, only: "count" }, {});
-  const harm = ({ counts }: RevisionSummary): number => 2 * counts.deleted + counts.changed;
-  const select = (all: RevisionSummary[]): RevisionSummary[] => {
-    const worst = new Set(all.toSorted((a, b) => harm(a) - harm(b)).slice(-limit));
-    return all.filter((each, index) => worst.has(each) || index >= all.length - limit);
-  };
-  for (let oldest = 1; ;) {
-    let shown: RevisionSummary[] = [];
-    let total = 0;
+  for (;;) {
+    const log = new WriteLog(limit);
     try {
-      for await (const { revision, key, effect } of changesBetween(client, range, oldest, newest)) {
-        if (shown.at(-1)?.revision !== revision) {
-          if (shown.length > 4 * limit) shown = select(shown);
-          shown.push({ revision, firstKey: key, counts: { deleted: 0, changed: 0, created: 0 } });
-          report(`${(total += 1)} revisions`);
-        }
-        (shown.at(-1) as RevisionSummary).counts[effect] += 1;
+      for await (const changes of changesBetween(client, range, first, newest)) {
+        for (const change of changes)
+          if (((change.record ?? change.deletion)?.timeMs ?? sinceMs) >= sinceMs) log.add(change);
+        report(`${log.total} revisions`);
       }
-      return { oldest, total, shown: select(shown) };
+      return { ...log.finish(), first };
     } catch (error) {
       const compacted = error instanceof SynodError ? Number(error.details?.["compactRevision"]) : 0;
-      if (!(compacted > oldest)) throw error;
-      oldest = compacted;
+      if (!(compacted > first)) throw error;
+      first = compacted;
     }
   }
 }
 
-async function* changesBetween(client: RawClient, range: KeyRange, oldest: number, newest: number) {
-  if (oldest >= newest) return;
+/** The last writes before revision `oldest`, as far as the versions that were current then still tell them. */
+export async function survivingWrites(
+  client: RawClient,
+  { range, limit, sinceMs }: Selection,
+  oldest: number,
+): Promise<Writes> {
+  const filter = { minModRevision: 0, maxModRevision: oldest - 1, minCreateRevision: 0, maxCreateRevision: 0 };
+  const order = { by: "modRevision", descending: true } as const;
+  const query = { ...range, type: "range", dataOnly: true, revision: oldest, limit, filter, order } as const;
+  const log = new WriteLog(limit);
+  try {
+    for (const record of (await client.read(query, {})).items.toReversed())
+      if ((record.timeMs ?? sinceMs) >= sinceMs)
+        log.add({ key: record.key, revision: record.modRevision, record, previous: null });
+  } catch (error) {
+    if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
+  }
+  return log.finish();
+}
+
+async function* changesBetween(client: RawClient, range: KeyRange, first: number, newest: number) {
+  // An empty store has revision 1.
+  if (first > newest || newest === 1) return;
   const silent = new AbortController();
   using timer = setTimeout(() => silent.abort(), SILENCE_MS);
-  const request = { ...range, dataOnly: true, from: { revision: oldest, skip: 0 }, previous: true } as const;
-  for await (const parts of new LiveChanges(client.calls.watchHost, request, effectOf, silent.signal).parts()) {
+  const request = { ...range, dataOnly: true, from: { revision: first, skip: 0 }, previous: true } as const;
+  for await (const parts of new LiveChanges(
+    client.calls.watchHost,
+    request,
+    (change: Change) => change,
+    silent.signal,
+  ).parts()) {
     timer.refresh();
     for (const { revision, changes, isComplete } of parts) {
-      if (revision > oldest) yield* changes.filter(({ leased }) => !leased);
+      yield changes;
       if (revision >= newest && isComplete) return;
     }
   }
   throw new SynodError("SYNOD_ERR_UNREACHABLE", "The cluster has stopped sending its history.");
-}
-
-function effectOf({ key, revision, record, previous }: Change) {
-  const effect = record === null ? "deleted" : record.version === 1 ? "created" : "changed";
-  return {
-    revision,
-    key: Buffer.from(key),
-    effect,
-    leased: ((record ?? previous)?.lease ?? NO_LEASE) !== NO_LEASE,
-  } as const;
 }

@@ -1,10 +1,11 @@
 /**
  * The versions of the store's state that this release understands. A new cluster starts with `first`. A log entry
- * raises its state once all members understand a later version (rule 25a, rolling updates).
+ * raises its state once all members understand a later version (rule 25a, rolling updates). Version 2 records the time
+ * and the author of each write.
  *
  * The object is not frozen, because test/support/next-release adds a version to it.
  */
-export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
+export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 2 };
 
 /** The key-value store's name and versions as a state machine. Data directories and peer handshakes carry the name. */
 export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };

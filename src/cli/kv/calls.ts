@@ -2,9 +2,12 @@ import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
 import type { Status } from "../../api/types.ts";
 import type { ReadTtls } from "../../backup/export/key-lines.ts";
+import type { PointFlags } from "../../backup/restore/point-flags.ts";
+import { revisionAt } from "../../backup/revert/revision-at.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
 import type { RawClient } from "../../client/raw-client.ts";
+import type { KeyRange } from "../../store/key-range.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 
@@ -37,6 +40,15 @@ export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly gua
  */
 export async function clusterOf(client: RawClient): Promise<string> {
   return ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
+}
+
+/** The revision that --revision or --time names. 0 stands for the newest. */
+export async function revisionOf(
+  client: RawClient,
+  range: KeyRange,
+  { revision = 0, time }: PointFlags,
+): Promise<number> {
+  return time === undefined ? revision : revisionAt(client, range, time);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { rangeOf } from "../../api/bytes.ts";
 import { endLine, pairLine } from "../../backup/export/format.ts";
 import { pairsOf, type ReadTtls } from "../../backup/export/key-lines.ts";
+import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import { count } from "../../base/text/printable.ts";
 import { pagesOf } from "../../client/values/pages.ts";
 import type { RangeResult } from "../../store/records.ts";
@@ -8,12 +9,12 @@ import { connectRaw } from "../connect.ts";
 import { writeOrFail } from "../output.ts";
 import { withProgress } from "../progress.ts";
 import type { EndpointFlags } from "../shared-options.ts";
-import { ttlsIn } from "./calls.ts";
+import { revisionOf, ttlsIn } from "./calls.ts";
 
 /** `synod kv export`. */
-export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {
+export async function exportKeys(prefix: string, flags: EndpointFlags & PointFlags): Promise<void> {
   await using client = connectRaw(flags.endpoint);
-  const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
+  const range = { ...rangeOf(prefix), revision: await revisionOf(client, rangeOf(prefix), flags) };
   const exportedKeys = await printExport(
     pagesOf(client, range, (query) => client.read(query, {})),
     ttlsIn(client, "export"),

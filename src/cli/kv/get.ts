@@ -14,10 +14,12 @@ export async function get(key: string, flags: ReadFlags): Promise<void> {
   // The keys "." and ".." cannot be put in a URL: parsers resolve them as relative paths, even if percent-encoded.
   if (key === "." || key === "..")
     throw badRequest(`The command line cannot get the key "${key}" this way. Add --json.`);
+  const revision =
+    flags.time === undefined ? flags.revision : await (await import("./read.ts")).revisionOfKey(key, flags);
   const { body } = await callMember(flags.endpoint, (member) => {
     const url = new URL(`/v1/kv/${encodeURIComponent(key)}`, member);
     if (flags.local === true) url.searchParams.set("consistency", "local");
-    if (flags.revision !== undefined) url.searchParams.set("revision", String(flags.revision));
+    if (revision !== undefined) url.searchParams.set("revision", String(revision));
     return send({ method: "GET", url, timeoutMs: CALL_MS });
   });
   if (!isPrintable(body)) requireNoTerminal("The value");

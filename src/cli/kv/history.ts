@@ -1,34 +1,71 @@
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
-import { count, showBytes } from "../../base/text/printable.ts";
-import { recentChanges } from "../../backup/revert/recent-changes.ts";
+import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
+import { unlessUpdating } from "../../api/refusal.ts";
+import { count } from "../../base/text/printable.ts";
+import type { ArchivedWrites, WritesRequest } from "../../backup/revert/archived-writes.ts";
+import { recentChanges, survivingWrites } from "../../backup/revert/recent-changes.ts";
+import { reachOf } from "../../backup/revert/revision-at.ts";
+import { type LoggedWrite, selectWrites } from "../../backup/revert/write-log.ts";
+import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { connectRaw } from "../connect.ts";
-import { withProgress } from "../progress.ts";
+import { writeOutput } from "../output.ts";
+import { narrator, withProgress } from "../progress.ts";
 import type { EndpointFlags } from "../shared-options.ts";
-import { formatTable } from "../table.ts";
 import { clusterOf } from "./calls.ts";
 import { revertLine } from "./revert-line.ts";
 
-export async function history(
-  prefix: string,
-  flags: EndpointFlags & { readonly limit: number },
-  command: Command,
-): Promise<void> {
+interface HistoryFlags extends EndpointFlags, Partial<KubernetesFlags> {
+  readonly limit: number;
+  /** In milliseconds since 1970. */
+  readonly since?: number;
+  readonly archive?: string;
+}
+
+const SURVIVORS = "Of the writes before the history, only the versions that were current at its beginning remain:\n";
+
+export async function history(prefix: string, flags: HistoryFlags, command: Command): Promise<void> {
+  const { limit, since: sinceMs = 0 } = flags;
+  const selection = { range: rangeOf(prefix), limit, sinceMs };
   await using client = connectRaw(flags.endpoint);
-  const { oldest, total, shown } = await withProgress("reading the history", (report) =>
-    recentChanges(client, rangeOf(prefix), flags.limit, report),
-  );
-  const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", await clusterOf(client));
-  const rows = shown.map(({ revision, counts: { deleted, changed, created }, firstKey }) =>
-    [revision, revision - 1, deleted, changed, created, showBytes(firstKey)].map(String),
-  );
-  if (total > 0)
-    process.stdout.write(formatTable(["REVISION", "BEFORE", "DELETED", "CHANGED", "CREATED", "FIRST KEY"], rows));
+  const query = { type: "history", ...selection.range, timeMs: Math.max(0, sinceMs - 1) } as const;
+  const survey = await client.read(query, {}).catch(unlessUpdating);
+  const start = survey?.lastEarlier ? survey.firstLater : (survey?.oldest ?? 1);
+  const live = await withProgress("reading the history", (report) => recentChanges(client, selection, start, report));
+  const oldest = live.first > start ? live.first : (survey?.oldest ?? 1);
+  const isWhole = oldest === 1 || (Boolean(survey?.lastEarlier) && live.first === start);
+  const cluster = await clusterOf(client);
+  const request = { cluster, prefix, limit, sinceMs, before: oldest };
+  const archived = isWhole ? null : await fromArchive(request, survey === null ? { archive: flags.archive } : flags);
+  const shown = selectWrites([...(archived?.shown ?? []), ...live.shown], limit);
+  const total = live.total + (archived?.total ?? 0);
+  const room = isWhole || archived !== null ? 0 : Math.min(limit - total, MAX_RANGE_LIMIT);
+  const { shown: older = [] } = room > 0 ? await survivingWrites(client, { ...selection, limit: room }, oldest) : {};
+  const texts = (writes: readonly LoggedWrite[]): string[] => writes.map(({ text }) => text).toReversed();
+  await writeOutput([...texts(shown), ...(older.length > 0 ? [SURVIVORS] : []), ...texts(older)].join("\n"));
+
+  const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", cluster);
   const notes = [
-    `The history begins at revision ${oldest}, and has ${count(total, "write")} to these keys.`,
+    `Found ${count(total, "write")} to these keys in the history. ${reachOf({ oldest, firstMs: oldest === survey?.oldest ? survey.firstMs : undefined })}`,
+    archived && `The archive added revisions ${archived.first} to ${Math.min(archived.last, oldest - 1)}.`,
+    archived && archived.last + 1 < oldest && `Neither has revisions ${archived.last + 1} to ${oldest - 1}.`,
+    !isWhole && !archived && "Older writes are compacted. To see them, add --archive, or --since with --kubernetes.",
     total > shown.length && "These are the latest and the largest. For more, raise --limit.",
-    total > 0 && `To undo a write and all later ones: ${revert}`,
-    oldest > 1 && "If you have a backup or an archive, `synod kv revert --archive` goes back further.",
+    total > 0 && `To undo a write and all later ones, give its revision minus 1 as BEFORE: ${revert}`,
   ];
-  process.stderr.write(`${notes.filter(Boolean).join("\n")}\n`);
+  process.stderr.write(`\n${notes.filter(Boolean).join("\n")}\n`);
+}
+
+/** Null if no archive was named. That of a cluster on Kubernetes takes a job, so it is read only for --since. */
+async function fromArchive(
+  request: WritesRequest,
+  flags: Partial<KubernetesFlags> & { readonly archive?: string | undefined; readonly since?: number },
+): Promise<ArchivedWrites | null> {
+  const { archive, kubernetes, since } = flags;
+  if (archive !== undefined)
+    return (await import("../../backup/revert/archived-writes.ts")).archivedWrites(archive, request, narrator);
+  if (kubernetes === undefined || since === undefined) return null;
+  const { writesInJob } = await import("../../controller/pods/archived-keys.ts");
+  const job = { ...flags, kubernetes, prefix: request.prefix, say: narrator.say };
+  return withProgress("reading the archive", (report) => writesInJob(job, request, report));
 }

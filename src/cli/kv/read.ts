@@ -8,12 +8,15 @@ import { pagesOf } from "../../client/values/pages.ts";
 import { itemDocument } from "../../server/http/record-documents.ts";
 import { getQuery } from "../../store/queries.ts";
 import type { KeyRecord, RangeItem } from "../../store/records.ts";
+import type { PointFlags } from "../../backup/restore/point-flags.ts";
+import { timeText } from "../../base/text/times.ts";
+import { oneKey } from "../../store/key-range.ts";
 import { connectRaw } from "../connect.ts";
+import { revisionOf } from "./calls.ts";
 
-export interface ReadFlags extends EndpointFlags {
+export interface ReadFlags extends EndpointFlags, PointFlags {
   readonly local?: true;
   readonly json?: true;
-  readonly revision?: number;
 }
 
 interface ListFlags extends ReadFlags {
@@ -22,16 +25,22 @@ interface ListFlags extends ReadFlags {
 }
 
 export async function getJson(key: string, flags: ReadFlags): Promise<void> {
-  const query = getQuery(keyOf(key), flags.revision);
+  const bytes = keyOf(key);
   await using client = connectRaw(flags.endpoint);
+  const query = getQuery(bytes, await revisionOf(client, oneKey(bytes), flags));
   const [item] = (await client.read(query, optionsOf(flags))).items;
   if (item === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND");
   process.stdout.write(jsonLineOf(item));
 }
 
-export async function list(prefix: string, { limit, ...flags }: ListFlags): Promise<void> {
-  const range = { ...rangeOf(prefix), revision: flags.revision ?? 0 };
+export async function revisionOfKey(key: string, flags: ReadFlags): Promise<number> {
   await using client = connectRaw(flags.endpoint);
+  return await revisionOf(client, oneKey(keyOf(key)), flags);
+}
+
+export async function list(prefix: string, { limit, ...flags }: ListFlags): Promise<void> {
+  await using client = connectRaw(flags.endpoint);
+  const range = { ...rangeOf(prefix), revision: await revisionOf(client, rangeOf(prefix), flags) };
   const line = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
   const show = line ? (items: readonly RangeItem[]): string => items.map(line).join("") : await tableOfKeys();
   let hasMore = false;
@@ -42,8 +51,8 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
   if (hasMore) process.stderr.write("There are more keys. Raise --limit to see them.\n");
 }
 
-function rowOf({ key, modRevision, version, value }: RangeItem): string[] {
-  return [showBytes(key), String(modRevision), String(version), String(value.length)];
+function rowOf({ key, modRevision, version, value, timeMs, author = "-" }: RangeItem): string[] {
+  return [showBytes(key), String(modRevision), String(version), String(value.length), timeText(timeMs), author];
 }
 
 function optionsOf({ local }: ReadFlags): ReadOptions {
@@ -52,7 +61,7 @@ function optionsOf({ local }: ReadFlags): ReadOptions {
 
 async function tableOfKeys(): Promise<(items: readonly RangeItem[]) => string> {
   // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
-  const table = (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES"]);
+  const table = (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES", "TIME", "AUTHOR"]);
   return (items) => table(items.map(rowOf));
 }
 

@@ -15,6 +15,10 @@ export interface Entry<Value = string> {
   readonly version: number;
   /** The id of the lease with which the key is deleted, or null. */
   readonly lease: string | null;
+  /** When the last write happened, in milliseconds since 1970 by the leader's clock. Undefined if unknown. */
+  readonly timeMs?: number | undefined;
+  /** Who made the last write, such as `token:deploy` or `anonymous`. Undefined if unknown. */
+  readonly author?: string | undefined;
 }
 
 /** The first keys of a range. */
@@ -36,10 +40,10 @@ export interface View<Value> {
 
 /** Converts a stored record to the caller's `Entry`. Throws `SYNOD_ERR_BAD_VALUE` if it does not fit the format. */
 export function entryOf<V>({ namespace, format }: View<V>, storedKey: Uint8Array, record: KeyRecord): Entry<V> {
-  const { value, createRevision, modRevision, version } = record;
+  const { value, createRevision, modRevision, version, timeMs, author } = record;
   const key = namespace.name(storedKey);
   const lease = record.lease === NO_LEASE ? null : leaseToText(record.lease);
-  return { key, value: format.decode(value, key), createRevision, modRevision, version, lease };
+  return { key, value: format.decode(value, key), createRevision, modRevision, version, lease, timeMs, author };
 }
 
 /** The lease of an entry as the state machine has it. */

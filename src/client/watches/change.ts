@@ -9,6 +9,10 @@ export type Change<Value = string> = {
   readonly revision: number;
   /** The entry before the change. Null if there was none, if it was compacted, or if it does not fit the format. */
   readonly previous: Entry<Value> | null;
+  /** When the change happened, in milliseconds since 1970 by the leader's clock. Undefined if unknown. */
+  readonly timeMs?: number | undefined;
+  /** Who made the change. It is `expiry` if a lease or a TTL ran out. Undefined if unknown. */
+  readonly author?: string | undefined;
 } & (
   | ({ readonly type: "put" } & Entry<Value>)
   | { readonly type: "delete"; readonly key: string; readonly value: null }
@@ -27,9 +31,10 @@ export function changeOf<V>(view: View<V>, change: RawChange): Change<V> {
 }
 
 function decode<V>(view: View<V>, change: RawChange): Change<V> {
-  const { key, revision, record } = change;
+  const { key, revision, record, deletion } = change;
   const previous = previousOf(view, change);
-  if (record === null) return { type: "delete", key: view.namespace.name(key), value: null, revision, previous };
+  if (record === null)
+    return { type: "delete", key: view.namespace.name(key), value: null, revision, previous, ...deletion };
   return { type: "put", ...entryOf(view, key, record), revision, previous };
 }
 

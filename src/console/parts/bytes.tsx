@@ -1,4 +1,4 @@
-import { showKey } from "../text.ts";
+import { showKey } from "../../base/text/byte-text.ts";
 
 /** Untrusted bytes. Their writing direction cannot affect the text around them. */
 export function Bytes({ of }: { readonly of: string }) {

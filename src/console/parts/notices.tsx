@@ -1,6 +1,6 @@
 import type { Coverage, Freshness } from "../answers.ts";
 import type { Polled } from "../api.ts";
-import { reveal } from "../text.ts";
+import { reveal } from "../../base/text/byte-text.ts";
 
 /** Says why an answer is missing, old or partial. */
 export function Notices({ of: { data, error } }: { readonly of: Polled<object> }) {

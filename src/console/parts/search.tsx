@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { type Address, linkTo, parseAddress } from "../address.ts";
-import { parseKey, showKey } from "../text.ts";
+import { parseKey, showKey } from "../../base/text/byte-text.ts";
 
 /** How long the search box waits after a keystroke before it searches. */
 const TYPING_MS = 200;

@@ -1,5 +1,6 @@
 import { leaseToText } from "../../store/leases/lease-text.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { unlessUpdating } from "../../api/refusal.ts";
 import type { History, Version, Versions } from "../answers.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { NO_LEASE } from "../../store/records.ts";
@@ -25,10 +26,14 @@ async function versionsFrom(reader: Reader, key: Uint8Array, revision: number, l
   try {
     while (versions.length < limit) {
       const page = await reader.range(oneKey(key), { limit: 1, only: "keys", revision });
-      if (page.items[0] === undefined) return { versions, end: "created" };
-      const { modRevision, version, lease } = page.items[0];
+      if (page.items[0] === undefined) {
+        const found = await reader.read<"deletion">({ type: "deletion", key, revision }).catch(unlessUpdating);
+        return { versions, end: "created", deletion: found?.deletion ?? undefined };
+      }
+      const { modRevision, version, timeMs, author } = page.items[0];
+      const lease = page.items[0].lease === NO_LEASE ? null : leaseToText(page.items[0].lease);
       const lastRevision = revision || page.revision;
-      versions.push({ modRevision, version, lastRevision, lease: lease === NO_LEASE ? null : leaseToText(lease) });
+      versions.push({ modRevision, version, lastRevision, lease, timeMs, author });
       if (version === 1) return { versions, end: "created" };
       revision = modRevision - 1;
     }

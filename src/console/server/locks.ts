@@ -81,9 +81,12 @@ function groupOf(name: string, locks: readonly ListedLock[], isWhole: boolean): 
   return { name: asBytes(name), workers: workers.sort((a, b) => a.token - b.token), unowned: [...unowned] };
 }
 
-function contenderOf({ key, token, lease, value, remainingMs }: ListedContender, offer: Offer | null): Contender {
+function contenderOf(
+  { key, lease, value, place: _place, count: _count, ...rest }: ListedContender,
+  offer: Offer | null,
+): Contender {
   const shown = (offer === null ? value : Buffer.from(offer.value)).subarray(0, BRIEF.valueBytes);
-  return { key: byteStringOf(key), token, lease: leaseToText(lease), value: byteStringOf(shown), remainingMs };
+  return { key: byteStringOf(key), lease: leaseToText(lease), value: byteStringOf(shown), ...rest };
 }
 
 function asBytes(text: string): ByteString {

@@ -5,6 +5,7 @@ import { keyCommands } from "../commands.ts";
 import { Bytes } from "../parts/bytes.tsx";
 import { Command } from "../parts/command.tsx";
 import { Notices } from "../parts/notices.tsx";
+import { stampText } from "../stamp-text.ts";
 import type { ViewProps } from "./props.ts";
 import { Value } from "./value.tsx";
 
@@ -32,7 +33,7 @@ export function Key({ address, viewer }: ViewProps) {
       <Notices of={polled} />
       {chosen &&
         (shown ? (
-          <Value address={address} shown={shown} chosen={chosen} />
+          <Value address={address} shown={shown} chosen={chosen} latest={latest?.versions ?? []} />
         ) : (
           <p class="empty">{whyMissing(chosen, revision)}</p>
         ))}
@@ -47,6 +48,7 @@ export function Key({ address, viewer }: ViewProps) {
                   aria-current={each.modRevision === shown?.modRevision}
                 >
                   Version {each.version} <small>{each === current ? "current" : `revision ${each.modRevision}`}</small>
+                  <small>{stampText(each)}</small>
                 </a>
               </li>
             ))}
@@ -75,7 +77,8 @@ export function Key({ address, viewer }: ViewProps) {
   );
 }
 
-function whyMissing({ end }: Versions, revision: string | undefined): string {
+function whyMissing({ end, deletion }: Versions, revision: string | undefined): string {
+  if (deletion !== undefined) return `This key was deleted at revision ${deletion.revision}: ${stampText(deletion)}.`;
   if (revision === undefined) return "This key does not exist.";
   return end === "compacted"
     ? `Revision ${revision} was compacted.`

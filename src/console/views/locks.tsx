@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks";
 import { linkTo } from "../address.ts";
 import type { Contender, Lock, WorkerGroup } from "../answers.ts";
 import { useAnswer } from "../api.ts";
@@ -8,6 +9,8 @@ import { Command } from "../parts/command.tsx";
 import { Notices, Warning } from "../parts/notices.tsx";
 import { Search } from "../parts/search.tsx";
 import { Table } from "../parts/table.tsx";
+import { tenureText } from "../tenure-text.ts";
+import { reveal } from "../../base/text/byte-text.ts";
 import type { ViewProps } from "./props.ts";
 
 export function Locks({ address, viewer }: ViewProps) {
@@ -44,7 +47,8 @@ export function Locks({ address, viewer }: ViewProps) {
 function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string }) {
   const { name, limit, queue, holders, waiters } = lock;
   const unlisted = holders + waiters - queue.length;
-  const [holder] = queue;
+  const [chosen, choose] = useState("");
+  const holder = limit === null ? queue[0] : queue.find(({ key }) => key === chosen);
   return (
     <section class="lock">
       <h2>
@@ -58,10 +62,18 @@ function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string })
       </h2>
       <Table
         label="Holder and waiters"
-        head={["State", "Who", "Token", "Time left", "Lease"]}
+        head={["State", "Who", "Client", "Since", "Token", "Time left", "Lease"]}
         rows={queue.map((each, place) => [
           <>
             {place < holders ? <span class="badge gold">holds</span> : "waits"}
+            {limit !== null && place < holders && (
+              <>
+                {" "}
+                <button aria-pressed={each === holder} onClick={() => choose(each.key)}>
+                  Free
+                </button>
+              </>
+            )}
             {each.companions.length > 0 && (
               <>
                 {" "}
@@ -70,6 +82,8 @@ function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string })
             )}
           </>,
           <Who name={name} of={each} />,
+          reveal(each.author ?? "unknown"),
+          tenureText(each, place < holders),
           each.token,
           duration(each.remainingMs),
           <LeaseLink name={name} of={each} />,
@@ -78,7 +92,7 @@ function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string })
       {unlisted > 0 && (
         <p class="hint">And {count(unlisted, holders > queue.length ? "more contender" : "more waiter")}.</p>
       )}
-      {holder && limit === null && (
+      {holder && (
         <Command
           label="Free it: end the holder's lease, with all its keys. The holder learns of that only afterward."
           line={revokeCommand(synod, holder.lease)}

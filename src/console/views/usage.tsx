@@ -9,7 +9,7 @@ import { Command } from "../parts/command.tsx";
 import { Notices, Warning } from "../parts/notices.tsx";
 import { Search } from "../parts/search.tsx";
 import { Table } from "../parts/table.tsx";
-import { reveal } from "../text.ts";
+import { reveal } from "../../base/text/byte-text.ts";
 import type { ViewProps } from "./props.ts";
 
 const MAX_FOLDERS = 100;

@@ -2,11 +2,12 @@ import { useMemo } from "preact/hooks";
 import { type Address, linkTo } from "../address.ts";
 import type { Version, Versions } from "../answers.ts";
 import { ask, usePoll } from "../api.ts";
-import { diffRows, type Format, formatsOf, MAX_ROWS, valueRows } from "../lines.ts";
+import { diffRows, type Format, formatsOf, MAX_ROWS, valueRows } from "../../base/text/value-lines.ts";
 import { count, size } from "../numbers.ts";
 import { LongList } from "../parts/long-list.tsx";
 import { Notices } from "../parts/notices.tsx";
-import { reveal } from "../text.ts";
+import { stampText } from "../stamp-text.ts";
+import { reveal } from "../../base/text/byte-text.ts";
 
 const FORMATS = [
   ["text", "Text"],
@@ -18,29 +19,55 @@ interface ValueProps {
   readonly address: Address;
   readonly shown: Version;
   readonly chosen: Versions;
+  readonly latest: readonly Version[];
 }
 
-/** One version of a key, or its difference from the one before. It is fetched once. */
-export function Value({ address, shown, chosen }: ValueProps) {
+/** One version of a key, or its difference from the version at the revision `address.diff`. It is fetched once. */
+export function Value({ address, shown, chosen, latest }: ValueProps) {
   const previous = chosen.versions[1];
-  const compared = address.diff === undefined ? undefined : previous;
+  const compared = address.diff;
+  const compare = (diff: string): void => location.assign(linkTo({ ...address, diff }));
   const polled = usePoll(
-    `${shown.modRevision} ${compared?.modRevision}`,
+    `${shown.modRevision} ${compared}`,
     async (signal) => {
-      const read = async ({ lastRevision: revision }: Version): Promise<string> =>
+      const read = async (revision: number | string): Promise<string> =>
         atob((await ask("value", { key: address.key, revision }, signal)).base64);
-      const [bytes, before] = await Promise.all([read(shown), compared && read(compared)]);
+      const [bytes, before] = await Promise.all([read(shown.lastRevision), compared && read(compared)]);
       return { ...shown, bytes, before, formats: formatsOf(bytes) };
     },
     true,
   );
-  if (polled.data === undefined) return <Notices of={polled} />;
+  const comparison = (
+    <label class="hint">
+      Compare with revision{" "}
+      <input
+        key={compared}
+        list="versions"
+        inputMode="numeric"
+        defaultValue={compared ?? ""}
+        onChange={({ currentTarget }) => compare(currentTarget.value)}
+      />
+      <datalist id="versions">
+        {latest.map((each) => (
+          <option value={each.lastRevision}>Version {each.version}</option>
+        ))}
+      </datalist>
+    </label>
+  );
+  if (polled.data === undefined)
+    return (
+      <>
+        <Notices of={polled} />
+        {compared && comparison}
+      </>
+    );
   const { bytes, before, formats, version, modRevision, lease } = polled.data;
   const format = formats.find((each) => each === address.format) ?? formats[0];
+  const isWithPrevious = compared === String(previous?.lastRevision);
   return (
     <>
       <p class="hint">
-        Version {version} · written at revision {modRevision} · {size(bytes.length)}
+        Version {version} · written at revision {modRevision} · {stampText(shown)} · {size(bytes.length)}
         {lease !== null && (
           <>
             {" "}
@@ -57,16 +84,21 @@ export function Value({ address, shown, chosen }: ValueProps) {
         {previous && (
           <a
             class="apart"
-            href={linkTo({ ...address, diff: compared ? "" : "1" })}
-            aria-current={compared !== undefined}
+            href={linkTo({ ...address, diff: isWithPrevious ? "" : String(previous.lastRevision) })}
+            aria-current={isWithPrevious}
           >
             Diff with version {previous.version}
           </a>
         )}
       </div>
+      {comparison}
       <Lines bytes={bytes} before={before} format={format} />
     </>
   );
+}
+
+function visible(text: string): string {
+  return text.split("\t").map(reveal).join("\t");
 }
 
 function Lines({
@@ -93,10 +125,14 @@ function Lines({
   return (
     <div class="lines">
       <LongList label="Value" items={rows} rowPixels={22}>
-        {({ label, text, kind }) => (
+        {({ label, text, kind, mark: [start, end] = [0, 0] }) => (
           <div class={kind}>
             <span>{label}</span>
-            <bdi dir="ltr">{text.split("\t").map(reveal).join("\t")}</bdi>
+            <bdi dir="ltr">
+              {visible(text.slice(0, start))}
+              {start < Math.min(end, text.length) && <mark>{visible(text.slice(start, end))}</mark>}
+              {visible(text.slice(end))}
+            </bdi>
           </div>
         )}
       </LongList>

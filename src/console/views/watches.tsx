@@ -6,7 +6,7 @@ import { amount } from "../numbers.ts";
 import { Bytes } from "../parts/bytes.tsx";
 import { Notices, Warning } from "../parts/notices.tsx";
 import { Table } from "../parts/table.tsx";
-import { reveal } from "../text.ts";
+import { reveal } from "../../base/text/byte-text.ts";
 import type { ViewProps } from "./props.ts";
 
 export function Watches({ viewer }: ViewProps) {

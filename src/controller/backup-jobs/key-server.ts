@@ -3,6 +3,7 @@
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { rangeOf } from "../../api/bytes.ts";
@@ -12,6 +13,7 @@ import type { Narrator } from "../../base/text/progress.ts";
 import { createCountedServer } from "../../net/memory-accounting/http-server.ts";
 import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../net/memory-accounting/accounting.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
+import { archivedWrites, type WritesRequest } from "../../backup/revert/archived-writes.ts";
 import { encodeKeys } from "../../backup/revert/key-file.ts";
 import { keysInState } from "../../backup/revert/read-past-keys.ts";
 import { readBackup } from "../../backup/archive/backup-location.ts";
@@ -25,6 +27,8 @@ export interface KeysTask {
   readonly step: "keys";
   readonly location: string;
   readonly point: PointFlags;
+  /** Asks for these writes as JSON, instead of the keys at `point`. */
+  readonly writes?: WritesRequest;
   readonly port: number;
   /**
    * The SHA-256 of a secret that only the CLI knows. Without it, anybody who may read the Job and forward a port could
@@ -34,11 +38,12 @@ export interface KeysTask {
 }
 
 /** Replays the archive, and then serves its keys until the job is deleted. */
-export async function serveKeys({ location, point, port, secretHash }: KeysTask, narrator: Narrator): Promise<void> {
+export async function serveKeys(task: KeysTask, narrator: Narrator): Promise<void> {
+  const { port, secretHash } = task;
   const notes: string[] = [];
   const say = (line: string): void => void notes.push(line);
   const warn = (line: string): void => say(`Warning: ${line}`);
-  const { state } = await readBackup(location, pointOf(point), { ...narrator, say, warn });
+  const bodyFor = await replayFor(task, { ...narrator, say, warn });
   const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
   // Leave it to the client to close the connection: when a pod closes one, Kubernetes can drop the bytes in flight.
   const server = createCountedServer(
@@ -47,11 +52,23 @@ export async function serveKeys({ location, point, port, secretHash }: KeysTask,
     (call, answer) => {
       if (hash("sha256", call.headers.authorization ?? "") !== secretHash) return void answer.destroy();
       text(call)
-        .then((prefix) => pipeline(encodeKeys(keysInState(state, rangeOf(prefix))), answer.writeHead(200, headers)))
+        .then((prefix) => pipeline(bodyFor(prefix), answer.writeHead(200, headers)))
         .catch(() => answer.destroy());
     },
   );
   await once(server.listen(port, "127.0.0.1"), "close");
+}
+
+async function replayFor(
+  { location, point, writes }: KeysTask,
+  narrator: Narrator,
+): Promise<(prefix: string) => Readable> {
+  if (writes !== undefined) {
+    const json = JSON.stringify(await archivedWrites(location, writes, narrator));
+    return () => Readable.from(json);
+  }
+  const { state } = await readBackup(location, pointOf(point), narrator);
+  return (prefix) => Readable.from(encodeKeys(keysInState(state, rangeOf(prefix))), { highWaterMark: 1 });
 }
 
 /** The client of `serveKeys`. Resolves with undefined if the job does not answer yet. */

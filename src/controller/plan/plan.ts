@@ -70,7 +70,7 @@ export function plan(observed: Observed): Plan {
   const clusterState = clusterStateOf(observed);
   const own = planCluster(clusterState);
   const paused = cluster.spec.paused === true;
-  // Copy the connect ConfigMap and send peer addresses. Neither affects the conditions or the time of the next pass.
+  // Copy the connect ConfigMap and send peer addresses. Neither affects readiness or the time of the next pass.
   const shared = paused ? NOTHING : planSharedConnect(observed);
   const addresses = paused ? [] : sendPeerAddresses(clusterState);
   return {

@@ -3,6 +3,7 @@ import type { V1Service } from "@kubernetes/client-node";
 import { quantity } from "../manifests/quantity.ts";
 import { clientRules } from "../resource/access.ts";
 import { DATA_CLAIM, namesOf } from "../resource/names.ts";
+import { planSharedConnect } from "./connect-config-map-copies.ts";
 import type { MissingObject, Observed } from "./observed.ts";
 import type { Problem } from "./step.ts";
 
@@ -44,6 +45,7 @@ export function remarksOn(observed: Observed): readonly string[] {
         (name) => `No access rule has the commonName ${name} of spec.etcd.clients, so that client has no permissions.`,
       ),
     ...missing.filter(isMinor).map(({ message }) => message),
+    ...planSharedConnect(observed).notices.map(({ message }) => message),
   ]);
 }
 

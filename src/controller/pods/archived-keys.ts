@@ -1,5 +1,7 @@
 import { hash, randomUUID } from "node:crypto";
-import { askForKeys } from "../backup-jobs/key-server.ts";
+import { json } from "node:stream/consumers";
+import type { ArchivedWrites, WritesRequest } from "../../backup/revert/archived-writes.ts";
+import { askForKeys, type KeysTask } from "../backup-jobs/key-server.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import { decodeKeys, type Keys } from "../../backup/revert/key-file.ts";
 import { MEMBER_PORT } from "../../base/defaults.ts";
@@ -14,8 +16,20 @@ import { requireController, Target } from "./target.ts";
 
 type Request = KubernetesFlags & Pick<Narrator, "say"> & { readonly prefix: string };
 
-/** Reads keys from a cluster's archive. That takes a job, because the archiver has no memory for a second state. */
-export async function* archivedKeys(request: Request, point: PointFlags, report: Report): Keys {
+export function archivedKeys(request: Request, point: PointFlags, report: Report): Keys {
+  return decodeKeys(askJob(request, { point }, report));
+}
+
+export function writesInJob(request: Request, writes: WritesRequest, report: Report): Promise<ArchivedWrites> {
+  return json(askJob(request, { point: {}, writes }, report)) as Promise<ArchivedWrites>;
+}
+
+/** Reads a cluster's archive. That takes a job, because the archiver has no memory for a second state. */
+async function* askJob(
+  request: Request,
+  what: Pick<KeysTask, "point" | "writes">,
+  report: Report,
+): AsyncGenerator<Uint8Array, void> {
   const target = await Target.open(request);
   const cluster = await target.read();
   const place = cluster.spec.backup;
@@ -26,7 +40,7 @@ export async function* archivedKeys(request: Request, point: PointFlags, report:
     );
   requireController(cluster);
   const [id, secret, location] = [randomUUID(), randomUUID(), locationIn(place, cluster)];
-  const task = { step: "keys", location, point, port: MEMBER_PORT, secretHash: hash("sha256", secret) } as const;
+  const task = { step: "keys", location, ...what, port: MEMBER_PORT, secretHash: hash("sha256", secret) } as const;
   let tunnel: PodTunnel | undefined;
   const ask = async (pod: string) => {
     tunnel?.close();
@@ -40,7 +54,7 @@ export async function* archivedKeys(request: Request, point: PointFlags, report:
     const { notes, parts } = await runJob(target, { id, task, place, ask }, report);
     report(null);
     for (const line of notes) request.say(printable(line));
-    return yield* decodeKeys(countBytes(parts, report));
+    yield* countBytes(parts, report);
   } finally {
     tunnel?.close();
     await remove();

@@ -30,7 +30,8 @@ export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   // Compute the token's audience here. If it came from the connect ConfigMap, an attacker who edits that could get a
   // token that the API server accepts.
   const audience = audienceOf(name, namespace);
-  const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
+  const [account = "", home = namespace] = serviceAccount.split("/").reverse();
+  const token = await renewing(() => client.token({ namespace: home, name: account }, audience, TOKEN_SECONDS));
   setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
   const nodes = new PodNodes(config, namespace, name);
   await nodes.open();

@@ -248,6 +248,15 @@ export interface OwnPermissions {
   readonly principal: string | null;
   readonly read: readonly string[];
   readonly write: readonly string[];
+  /** The client's quotas, or all quotas if it may read all keys. Members of 0.1.0 leave this out. */
+  readonly quotas?: readonly Quota[];
+}
+
+/** An access rule with `maxBytes`. */
+export interface Quota {
+  readonly client: string;
+  readonly prefix: string;
+  readonly maxBytes: number;
 }
 
 /** The open watches of one client on one member. */

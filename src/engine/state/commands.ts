@@ -132,6 +132,7 @@ export function withEngineCommands(own: CommandRules): Required<CommandRules> {
     isSafeToRetry: rule(own.isSafeToRetry, ({ repeatable }) => repeatable === "always"),
     needsLogTime: rule(own.needsLogTime ?? never, never),
     versionOf: rule(own.versionOf ?? anyVersion, anyVersion),
+    downgrade: own.downgrade ?? ((command) => command),
     isUrgent: rule(own.isUrgent ?? never, never),
     isLeaderOnly: rule(own.isLeaderOnly ?? never, ({ sender }) => sender === "leader"),
     senderBytes,

@@ -30,6 +30,13 @@ export function nameOf(principal: Principal): string {
   return "name" in principal ? `${principal.kind}:${principal.name}` : principal.kind;
 }
 
+/** Whom a rule is for, in the form of `nameOf`. A `*` stands for every ServiceAccount of a namespace. */
+export function subjectOf(rule: AccessRule): string {
+  if ("token" in rule) return `token:${rule.token}`;
+  if ("commonName" in rule) return `commonName:${rule.commonName}`;
+  return `serviceAccount:${rule.namespace}/${rule.serviceAccount ?? "*"}`;
+}
+
 export function appliesTo(rule: AccessRule, principal: Principal): boolean {
   if ("token" in rule) return principal.kind === "token" && rule.token === principal.name;
   if ("commonName" in rule) return principal.kind === "commonName" && rule.commonName === principal.name;

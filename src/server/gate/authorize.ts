@@ -41,8 +41,10 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
 /** Checks a query from a client without write access to all keys. A lease's keys are checked later, in the result. */
 export function authorizeQuery(permissions: Permissions, query: Query): Denial | null {
   const { type } = query;
-  if (query.type === "range") return authorizeRange(permissions, "read", query);
-  if (query.type === "locks") return authorizeRange(permissions, "read", keysWithPrefix(query.prefix));
+  if (query.type === "range" || query.type === "history") return authorizeRange(permissions, "read", query);
+  if (query.type === "deletion") return authorizeRange(permissions, "read", oneKey(query.key));
+  if (query.type === "locks" || query.type === "size")
+    return authorizeRange(permissions, "read", keysWithPrefix(query.prefix));
   if (query.type === "ttls")
     return query.keys.reduce<Denial | null>(
       (denial, key) => denial ?? authorizeRange(permissions, "read", oneKey(key)),

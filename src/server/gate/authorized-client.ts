@@ -89,6 +89,10 @@ export class AuthorizedClient implements AdmittedClient, Authority {
     }
   }
 
+  get author(): string {
+    return nameOf(this.principal);
+  }
+
   get counters(): ReturnType<LoadTable["of"]> {
     return this.#host.load.of(this.flow);
   }
@@ -107,6 +111,7 @@ export class AuthorizedClient implements AdmittedClient, Authority {
       principal: this.principalName,
       read: this.permissions.read.prefixes,
       write: this.permissions.write.prefixes,
+      quotas: this.#policy.quotasOf(this.permissions.read.isAll ? null : this.principal),
     };
   }
 

@@ -25,12 +25,14 @@ import type { Job } from "../../net/scheduler/job.ts";
 import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../store/command-table.ts";
 import { decodeCommand } from "../../store/commands.ts";
 import { oneKey } from "../../store/key-range.ts";
+import { encodeAuthor } from "../../store/owners/author.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
 import { withoutEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import type { Transaction } from "../../store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
-import type { EtcdLogins } from "./anonymous.ts";
+import { type EtcdLogins, loginRequired } from "./anonymous.ts";
+import { explainQuota, putsOf, reserveFor } from "./quotas.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Permissions } from "./permissions.ts";
@@ -50,6 +52,8 @@ export interface Authority extends Omit<AdmittedClient, "service" | "principalNa
   readonly revocations: number;
   /** The name under which this client owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
+  /** The name that the client's writes record. */
+  readonly author: string;
   readonly watches: WatchTable;
   /** The client's request counters, which `synod usage` shows. */
   readonly counters: ReturnType<LoadTable["of"]>;
@@ -70,7 +74,9 @@ const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its p
 export class AuthorizedService implements Service {
   readonly #service: Service;
   readonly #client: Authority;
-  #owner: { readonly permissions: Permissions; readonly bytes: Uint8Array } | undefined;
+  #owner: { readonly permissions: Permissions; readonly reserve: number; readonly bytes: Uint8Array } | undefined;
+  /** The client's author, encoded without and with `yieldsToLogins`. */
+  readonly #authors: Uint8Array[] = [];
 
   constructor(service: Service, client: Authority) {
     this.#service = service;
@@ -84,28 +90,41 @@ export class AuthorizedService implements Service {
   }
 
   #write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    const { permissions, counters } = this.#client;
+    const { permissions, counters, logins } = this.#client;
     counters.writes += 1;
     counters.writtenBytes += command.length;
-    if (permissions.write.isAll && !this.#client.logins) return this.#service.write(this.#owned(command), done);
-    const denial = permissions.write.isAll
-      ? null
-      : authorizeCommand(permissions, decodeCommand(withoutEtcdPrincipal(command)));
+    const isLimited = !permissions.write.isAll || permissions.quotas.length > 0;
+    if (!isLimited && !logins) return this.#service.write(this.#prefixed(command, 0), done);
+    const decoded = isLimited ? decodeCommand(withoutEtcdPrincipal(command)) : null;
+    const denial = decoded === null || permissions.write.isAll ? null : authorizeCommand(permissions, decoded);
     if (denial !== null) return done(this.#client.deny(denial));
-    this.#service.write(this.#owned(command), (outcome) => {
+    const puts = decoded === null || permissions.quotas.length === 0 ? [] : putsOf(decoded);
+    this.#service.write(this.#prefixed(command, reserveFor(puts)), (outcome) => {
+      if (outcome instanceof SynodError) return done(outcome);
       // Withhold what a transaction has read, if a lagging member let it in after etcd's authentication was enabled.
-      if (this.#needsLogin && "type" in outcome && outcome.type === "transaction")
-        return done(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
-      const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
-      done(isForeign ? this.#client.deny(FOREIGN_LEASE) : outcome);
+      if (this.#needsLogin && outcome.type === "transaction") return done(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
+      if (logins && outcome.type === "denied") return done(loginRequired());
+      if (outcome.type !== "refused") return done(outcome);
+      if (outcome.limit === "ruleBytes") return explainQuota(this.#service, permissions.quotas, puts, done);
+      done(outcome.code === "SYNOD_ERR_FORBIDDEN" ? this.#client.deny(FOREIGN_LEASE) : outcome);
     });
   }
 
+  /** Prefixes a command with its author if it is a client's change to the store, and with its owner. */
+  #prefixed(command: Uint8Array, reserve: number): Uint8Array {
+    const owner = this.#ownerOf(command, reserve);
+    if (traitsOf(command)?.repeatable !== "withToken")
+      return owner === null ? command : Buffer.concat([owner, command]);
+    const yields = Boolean(this.#client.logins);
+    const author = (this.#authors[Number(yields)] ??= encodeAuthor(this.#client.author, yields));
+    return Buffer.concat(owner === null ? [author, command] : [author, owner, command]);
+  }
+
   /**
-   * Prefixes a command with its owner: the client's name and the limits of its access rules. The prefix is left out if
-   * it cannot affect the command.
+   * The owner of a command: the client's name and the limits of its access rules, with `reserve` added to each quota.
+   * Null if it cannot affect the command.
    */
-  #owned(command: Uint8Array): Uint8Array {
+  #ownerOf(command: Uint8Array, reserve: number): Uint8Array | null {
     const { scope, flow, permissions } = this.#client;
     const { write, maxLeases, quotas } = permissions;
     const traits = traitsOf(command);
@@ -114,10 +133,16 @@ export class AuthorizedService implements Service {
     const needsOwner =
       creates || traits === COMMANDS.grantLease || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
     const name = scope ?? (creates && isAddressFlow(flow) ? flow : null);
-    if (name === null || !needsOwner) return command;
-    if (this.#owner?.permissions !== permissions)
-      this.#owner = { permissions, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
-    return Buffer.concat([this.#owner.bytes, command]);
+    if (name === null || !needsOwner) return null;
+    if (this.#owner?.permissions !== permissions || this.#owner.reserve !== reserve) {
+      const raised = quotas.map(({ prefix, maxBytes }) => ({
+        prefix,
+        maxBytes: Math.min(maxBytes + reserve, Number.MAX_SAFE_INTEGER),
+      }));
+      const bytes = encodeOwner({ name, confined: !write.isAll, maxLeases, quotas: raised });
+      this.#owner = { permissions, reserve, bytes };
+    }
+    return this.#owner.bytes;
   }
 
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {

@@ -1,7 +1,8 @@
+import type { Quota } from "../../api/types.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { AccessFile } from "../../security/access/access-file.ts";
 import { Authenticator } from "../../security/access/authenticator.ts";
-import { appliesTo, nameOf, type Principal } from "../../security/access/principal.ts";
+import { appliesTo, nameOf, type Principal, subjectOf } from "../../security/access/principal.ts";
 import { CLOSED } from "../../security/access/tls-and-access-files.ts";
 import { Permissions } from "./permissions.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
@@ -38,6 +39,15 @@ export class Policy {
     }
     if (principal.kind === "etcdUser") return this.file === CLOSED ? Permissions.NONE : Permissions.ALL_KEYS;
     return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Permissions.NONE;
+  }
+
+  /** The rules with `maxBytes` that apply to a principal. Null stands for all principals. */
+  quotasOf(principal: Principal | null): Quota[] {
+    return (this.file?.rules ?? []).flatMap((rule) => {
+      const { prefix = "", maxBytes } = rule;
+      const applies = principal === null || appliesTo(rule, principal);
+      return applies && maxBytes !== undefined ? [{ client: subjectOf(rule), prefix, maxBytes }] : [];
+    });
   }
 
   #byRules({ rules }: AccessFile, principal: Principal): Permissions {

@@ -9,7 +9,7 @@ import {
 import { leaseToText } from "../../store/leases/lease-text.ts";
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { DEFAULT_RANGE_LIMIT } from "../../base/defaults.ts";
-import { about, badRequest, integer, integerFrom, oneOf } from "../../base/input/checks.ts";
+import { about, badRequest, integer, integerFrom, oneOf, text } from "../../base/input/checks.ts";
 import { refusalError } from "../../api/refusal.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Command, encodeCommand, validateCommand, NO_RETRY } from "../../store/commands.ts";
@@ -19,7 +19,7 @@ import { NO_LEASE, type RangeResult } from "../../store/records.ts";
 import { sendError } from "./http-errors.ts";
 import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { positionIn } from "./named-cluster.ts";
-import { deleted, page, written } from "./openapi/key-responses.ts";
+import { deleted, page, STAMP, written } from "./openapi/key-responses.ts";
 import { anyBytes, consistency, decimal, keyIn, pageCursor, utf8Bytes } from "./parameters.ts";
 import { cursorsIn, rangeDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
@@ -57,6 +57,8 @@ const RECORD_HEADERS = {
   "Synod-Create-Revision": { schema: integer, required: true },
   "Synod-Version": { schema: integer, required: true },
   "Synod-Lease": { schema: readLeaseId },
+  "Synod-Time-Ms": { schema: STAMP.timeMs },
+  "Synod-Author": { schema: about("As `author` in a list, but percent-encoded.", text) },
 } as const;
 
 /** The key-value routes. They need the body parser that `acceptAnyBody` installs. */
@@ -202,7 +204,7 @@ function list(reply: FastifyReply, input: Given<typeof RANGE>): void {
 function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void {
   const [record] = items;
   if (record === undefined) return sendError(reply, new SynodError("SYNOD_ERR_NOT_FOUND", undefined, { revision }));
-  const { value, modRevision, createRevision, version, lease } = record;
+  const { value, modRevision, createRevision, version, lease, timeMs, author } = record;
   void reply
     .headers({
       "content-type": "application/octet-stream",
@@ -212,6 +214,8 @@ function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void 
       "synod-create-revision": createRevision,
       "synod-version": version,
       ...(lease === NO_LEASE ? {} : { "synod-lease": leaseToText(lease) }),
+      ...(timeMs !== undefined && { "synod-time-ms": timeMs }),
+      ...(author !== undefined && { "synod-author": encodeURI(author) }),
     })
     .send(Buffer.from(value.buffer, value.byteOffset, value.length));
 }

@@ -1,5 +1,5 @@
 import { busyAtLimit } from "../../base/limit-errors.ts";
-import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
@@ -12,6 +12,7 @@ import type { Service } from "../../api/service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
 export interface WatchOutput {
+  readonly Writer: typeof ByteWriter;
   /** Whether the send buffer is full. The link calls `resume` once it has drained. */
   isFull(): boolean;
   begun(id: number, from: HistoryPosition): void;
@@ -110,7 +111,7 @@ export class LinkWatches {
       this.#paused.add(id);
       return false;
     }
-    const changes = encode(batch, withPrevious);
+    const changes = encode(batch, withPrevious, this.#output.Writer);
     if (this.#changes !== changes) this.flush();
     this.#changes = changes;
     this.#ids.push(id);
@@ -126,14 +127,16 @@ export class LinkWatches {
   }
 }
 
-const encodings = { full: new WeakMap<ChangeBatch, Uint8Array>(), short: new WeakMap<ChangeBatch, Uint8Array>() };
+const encodings = new Map<typeof ByteWriter, Record<"full" | "short", WeakMap<ChangeBatch, Uint8Array>>>();
 
-/** Encodes each batch once for all connections. */
-function encode(batch: ChangeBatch, withPrevious: boolean): Uint8Array {
-  const known = withPrevious ? encodings.full : encodings.short;
+/** Encodes each batch once for all connections that get the same bytes. */
+function encode(batch: ChangeBatch, withPrevious: boolean, Writer: typeof ByteWriter): Uint8Array {
+  let forms = encodings.get(Writer);
+  if (forms === undefined) encodings.set(Writer, (forms = { full: new WeakMap(), short: new WeakMap() }));
+  const known = withPrevious ? forms.full : forms.short;
   let bytes = known.get(batch);
   if (bytes === undefined) {
-    const writer = new ByteWriter();
+    const writer = new Writer();
     writeChanges(writer, batch, withPrevious);
     bytes = writer.take();
     known.set(batch, bytes);

@@ -57,6 +57,7 @@ function lockDocument({ title, count, holders, waiters }: ListedLock): object {
   return { ...title, count, holders: holders.map(contenderDocument), waiters: waiters.map(contenderDocument) };
 }
 
-function contenderDocument({ key, token, lease, value, place, remainingMs }: ListedContender): object {
-  return { ...keyDocument(key), token, lease: leaseToText(lease), value: base64(value), place, remainingMs };
+function contenderDocument(contender: ListedContender): object {
+  const { key, token, lease, value, count: _count, ...rest } = contender;
+  return { ...keyDocument(key), token, lease: leaseToText(lease), value: base64(value), ...rest };
 }

@@ -1,6 +1,6 @@
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { includesKey, isOneKey, keysWithPrefix } from "../../store/key-range.ts";
+import { includesKey, isOneKey, keysWithPrefix, oneKey } from "../../store/key-range.ts";
 import { checkRange } from "../../store/transactions/check.ts";
 import type { Query, QueryResult } from "../../api/service.ts";
 
@@ -8,6 +8,9 @@ import type { Query, QueryResult } from "../../api/service.ts";
 export function checkQuery(query: Query): void {
   if (query.type === "ttls" && query.keys.length > MAX_RANGE_LIMIT)
     throw badRequest(`Ask for at most ${MAX_RANGE_LIMIT} TTLs.`);
+  if (query.type === "size") checkRange(keysWithPrefix(query.prefix));
+  if (query.type === "history") checkRange(query);
+  if (query.type === "deletion") checkRange(oneKey(query.key));
   if (query.type !== "range" && query.type !== "locks") return;
   const range = query.type === "range" ? query : keysWithPrefix(query.prefix);
   checkRange(range);
@@ -29,5 +32,10 @@ export function answerBytes(result: QueryResult): number {
     return items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
   }
   if (result.type === "lease") return result.keys.reduce((sum, key) => sum + key.length, ITEM_BYTES);
-  return (1 + (result.type === "ttls" ? result.remainingMs : result.leases).length) * ITEM_BYTES;
+  return (1 + listIn(result).length) * ITEM_BYTES;
+}
+
+/** The part of a result that can be long. */
+export function listIn(result: QueryResult): readonly unknown[] {
+  return Object.values(result).find(Array.isArray) ?? [];
 }

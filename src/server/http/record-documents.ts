@@ -47,9 +47,10 @@ export function itemDocument(item: RangeItem): object {
   return { ...keyDocument(item.key), ...recordDocument(item) };
 }
 
-/** A key's value, revisions and lease as JSON. The value is always base64. */
-export function recordDocument({ value, createRevision, modRevision, version, lease }: KeyRecord): object {
-  const document = { value: base64(value), createRevision, modRevision, version };
+/** A key's value, revisions, time, author and lease as JSON. The value is always base64. */
+export function recordDocument(record: KeyRecord): object {
+  const { value, createRevision, modRevision, version, lease, timeMs, author } = record;
+  const document = { value: base64(value), createRevision, modRevision, version, timeMs, author };
   return lease === NO_LEASE ? document : { ...document, lease: leaseToText(lease) };
 }
 

@@ -66,11 +66,11 @@ function documentText(json: string, { format, cluster }: WatchStyle, id: number 
   return `${id === null ? "" : `id: ${withClusterId(id, cluster)}\n`}event: changes\ndata: ${json}\n\n`;
 }
 
-function changeDocument({ key, record, previous }: Change, withPrevious: boolean): object {
+function changeDocument({ key, record, previous, deletion }: Change, withPrevious: boolean): object {
   return {
     type: record === null ? "delete" : "put",
     ...keyDocument(key),
-    ...(record === null ? {} : recordDocument(record)),
+    ...(record === null ? deletion : recordDocument(record)),
     ...(withPrevious && previous !== null ? { previous: recordDocument(previous) } : {}),
   };
 }

@@ -1,7 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
-import { MAX_MESSAGE_BYTES } from "../../api/client-protocol.ts";
+import { MAX_MESSAGE_BYTES, PROTOCOL_HEADER } from "../../api/client-protocol.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { WriterWithoutStamps } from "../../store/record-codec.ts";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
@@ -64,6 +66,7 @@ export class WebSocketEndpoint implements LinkHost {
         this,
         client.service,
         taskQueueOf(request.socket),
+        PROTOCOL_HEADER in request.headers ? ByteWriter : WriterWithoutStamps,
       );
       // Count incoming bytes before the WebSocket library sees them, because it may deliver their message at once.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));

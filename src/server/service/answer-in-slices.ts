@@ -1,4 +1,4 @@
-import { answerBytes, ITEM_OBJECT_BYTES } from "../http/query-bounds.ts";
+import { answerBytes, ITEM_OBJECT_BYTES, listIn } from "../http/query-bounds.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Job } from "../../net/scheduler/job.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
@@ -33,9 +33,9 @@ export function answerInSlices(
 
 function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   const result = yield* steps;
-  if (result.type === "ttls") return result;
+  if (result.type !== "locks" && !("more" in result)) return result;
   const bytes = answerBytes(result);
-  const items = listIn(result).length;
+  const items = (result.type === "range" ? result.items : listIn(result)).length;
   // For a list of leases or of a lease's keys, count the memory of its objects too. Such a list is built in one step,
   // whereas a range query has already yielded to the scheduler while it scanned.
   const heldBytes = result.type === "range" ? bytes : bytes + items * ITEM_OBJECT_BYTES;
@@ -44,9 +44,4 @@ function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.taskQueue);
   scheduler.anticipate(MS_PER_ANSWER + items * MS_PER_ITEM + bytes * MS_PER_BYTE);
   return result;
-}
-
-function listIn(result: Exclude<QueryResult, { readonly type: "ttls" }>): readonly unknown[] {
-  if (result.type === "locks") return result.contenders;
-  return result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases;
 }

@@ -3,7 +3,8 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { keyToText } from "../key.ts";
-import { ownerEnd } from "../owners/owner.ts";
+import { authorEnd } from "../owners/author.ts";
+import { OWNER_CODE, prefixEnd } from "../owners/owner.ts";
 
 /** The user behind a command from the etcd port. Commands from synod's own API have no etcd principal. */
 export interface EtcdPrincipal {
@@ -41,15 +42,15 @@ export function withEtcdPrincipal({ user, revision }: EtcdPrincipal, command: Ui
   return writer.u8(name.length).raw(name).u53(revision).raw(command).take();
 }
 
-/** The offset of the command itself: 0 if it has neither an owner nor an etcd principal. */
+/** The offset of the command itself: 0 if it has no author, no owner and no etcd principal. */
 export function commandStart(bytes: Uint8Array): number {
-  const at = ownerEnd(bytes);
+  const at = prefixEnd(bytes, authorEnd(bytes), OWNER_CODE);
   if (bytes[at] !== ETCD_PRINCIPAL_CODE) return at;
   const nameBytes = bytes[at + 1] ?? 0;
   return at + (nameBytes === 0 ? 2 : 10 + nameBytes);
 }
 
-/** A view of the command itself, without its owner and its etcd principal. */
+/** A view of the command itself, without its author, its owner and its etcd principal. */
 export function withoutEtcdPrincipal(bytes: Uint8Array): Uint8Array {
   const start = commandStart(bytes);
   return start === 0 ? bytes : bytes.subarray(start);

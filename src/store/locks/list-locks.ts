@@ -7,12 +7,13 @@ import { best, MAX_ANSWER_BYTES, readPage, sizeOf } from "../read-range.ts";
 import type { RangeItem } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import { lockNameOf, pastDirectory, queueRange, SLASH } from "./lock-keys.ts";
-import { partOf } from "./recipe-names.ts";
+import { limitOf, partOf } from "./recipe-names.ts";
+import { tenures } from "./tenure.ts";
 
 /** Once a page has visited the keys of this many steps, it starts no other lock (rule 26, bounded work). */
 const STEPS_PER_PAGE = 40;
 /** The limits for each lock in a `brief` list. A worker's value stays whole, because it names the worker's partitions. */
-export const BRIEF = { contenders: 10, valueBytes: 200 };
+export const BRIEF = { waiters: 9, valueBytes: 200 };
 const ARRIVAL = { by: "createRevision", descending: false } as const;
 const LEASED = { leasedOnly: true, only: "keys" } as const;
 
@@ -36,12 +37,13 @@ export function* listLocks({ store, leases }: Keyspace, query: LocksQuery, logTi
       if (name === null || seen.has(name)) continue;
       if (visitsLeft <= 0) return endAt(firstKey);
       seen.add(name);
-      const most = brief ? BRIEF.contenders : skip + limit + 1;
+      const most = brief ? limitOf(name) + BRIEF.waiters : skip + limit + 1;
       const { first, count, visits } = yield* readQueue(store, name, firstKey, revision, most);
+      const since = yield* tenures(store, name, first, revision);
       const valueBytes = brief && partOf(name)?.kind !== "worker" ? BRIEF.valueBytes : Infinity;
       const earlier = contenders.length;
       for (let place = skip; place < first.length; place++) {
-        const { key, lease, createRevision: token } = first[place] as RangeItem;
+        const { key, lease, author, createRevision: token } = first[place] as RangeItem;
         // The record is missing only after a compaction, which fails the whole query.
         const value = store.get(key, revision)?.value.subarray(0, valueBytes) ?? new Uint8Array();
         bytes += sizeOf([{ key, value }]);
@@ -51,7 +53,8 @@ export function* listLocks({ store, leases }: Keyspace, query: LocksQuery, logTi
             : endAt(firstKey, place);
         const live = leases.get(lease);
         const remainingMs = live === undefined ? 0 : leaseStatus(live, logTimeMs).remainingMs;
-        if (contenders.push({ key, value, lease, token, place, count, remainingMs }) % range.limit === 0) yield;
+        contenders.push({ key, value, lease, token, place, count, remainingMs, author, ...since[place] });
+        if (contenders.length % range.limit === 0) yield;
       }
       [visitsLeft, skip] = [visitsLeft - visits, 0];
     }

@@ -82,7 +82,7 @@ export class History {
   add(position: number, id: number, changesCount: boolean): void {
     this.#log.set(position, changesCount ? (id | CHANGES_COUNT) >>> 0 : id);
     const at = this.#versions.address(id);
-    const bytes = this.#obsoleteBytes(at);
+    const bytes = this.obsoleteBytes(at);
     if (bytes === 0) return;
     const group = Math.floor(position / GROUP_LENGTH);
     this.#groupBytes.set(group, (this.#groupBytes.get(group) ?? 0) + bytes);
@@ -168,7 +168,7 @@ export class History {
     while (position < end) {
       const ofGroup = beginsGroup(position, end) ? (this.#groupBytes.get(position / GROUP_LENGTH) ?? 0) : Infinity;
       const takesGroup = bytes + ofGroup < limit;
-      const added = takesGroup ? ofGroup : this.#obsoleteBytes(this.versionAt(position));
+      const added = takesGroup ? ofGroup : this.obsoleteBytes(this.versionAt(position));
       if (bytes + added >= limit) break;
       bytes += added;
       position += takesGroup ? GROUP_LENGTH : 1;
@@ -177,7 +177,7 @@ export class History {
   }
 
   /** The memory that is freed when the change that made this version leaves the log. */
-  #obsoleteBytes(at: number): number {
+  obsoleteBytes(at: number): number {
     const versions = this.#versions;
     const previous = versions.previous(at);
     if (previous === 0 || versions.isDeletion(previous)) return 0;

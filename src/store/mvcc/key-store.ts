@@ -12,6 +12,7 @@ import {
   NO_LEASE,
   type RangeItem,
   type ReadRange,
+  type Stamp,
 } from "../records.ts";
 import type { StateTable } from "../../engine/state/state-table.ts";
 import { finish, KEYS_PER_STEP, type Steps, weightOfKey } from "../steps.ts";
@@ -20,6 +21,7 @@ import { History } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";
 import { hashOf, KeyHints } from "./key-hints.ts";
 import { DEFAULT_TREE_OPTIONS, KeyTree, type TreeOptions } from "./key-tree.ts";
+import { Past } from "./past.ts";
 import { VERSION_RECORD, VersionBlock } from "./version-block.ts";
 import { type NewVersion, Versions, type VersionsOptions } from "./versions.ts";
 
@@ -72,6 +74,8 @@ export interface StoreBytes {
   readonly allocated: number;
   /** The memory that deleting all keys would add, until the next compaction. Each deletion holds a copy of its key. */
   readonly deletions: number;
+  /** The names of the authors, which are on the JavaScript heap. */
+  readonly authors: number;
 }
 
 /**
@@ -82,6 +86,9 @@ export interface StoreBytes {
  */
 export class KeyStore implements StateTable {
   readonly recordKind = VERSION_RECORD;
+  /** The time and the author that `put` and `delete` record. */
+  stamp: Stamp | undefined;
+  readonly past: Past;
   readonly #versions: Versions;
   readonly #tree: KeyTree;
   /**
@@ -124,6 +131,7 @@ export class KeyStore implements StateTable {
       if (this.#leased.find(key) !== 0) this.#leased.remove(key);
     });
     this.#hints = new KeyHints(this.#versions);
+    this.past = new Past(this.#versions, this.#history, this.#tree, this.#leased);
   }
 
   /** The latest committed revision: 1 in an empty store. */
@@ -170,6 +178,7 @@ export class KeyStore implements StateTable {
       leftOver: this.#history.isReclaimed ? history - uncompacted : 0,
       allocated: this.#versions.allocatedBytes + columns,
       deletions: this.#keyBytes + this.#tree.existing * DELETION_BYTES,
+      authors: this.#versions.authorBytes,
     };
   }
 
@@ -286,7 +295,7 @@ export class KeyStore implements StateTable {
     const createRevision = before === 0 ? revision : versions.createRevision(before);
     const version = before === 0 ? 1 : versions.version(before) + 1;
     const position = this.#history.end;
-    this.#write({ number, key, value, revision, createRevision, version, lease, position }, before);
+    this.#write({ number, key, value, revision, createRevision, version, lease, stamp: this.stamp, position }, before);
     this.#writing = true;
     return { createRevision, version };
   }
@@ -297,9 +306,8 @@ export class KeyStore implements StateTable {
     const before = this.#find(key, revision);
     if (before === 0) return false;
     const number = this.#versions.keyNumber(before);
-    const position = this.#history.end;
-    const deletion = { number, key, value: null, revision, createRevision: 0, version: 0, lease: NO_LEASE, position };
-    this.#write(deletion, before);
+    const [lease, stamp, position] = [NO_LEASE, this.stamp, this.#history.end];
+    this.#write({ number, key, value: null, revision, createRevision: 0, version: 0, lease, stamp, position }, before);
     this.#writing = true;
     return true;
   }
@@ -344,6 +352,7 @@ export class KeyStore implements StateTable {
         record: this.#recordOrNull(at),
         previous:
           previous === 0 || versions.version(previous) === FORGOTTEN.version ? null : this.#recordOrNull(previous),
+        deletion: versions.isDeletion(at) ? versions.stamp(at) : undefined,
       };
     }
   }

@@ -12,8 +12,8 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
  *
  * Then come the bytes of the key and the value, padded to a word boundary. If the flag `DETAILED` is set, the create
  * revision and the version follow (two words each), then the ids of the previous version and the last skip target. If
- * `LEASED` is set, the lease follows (two words). So a key that was written once takes 28 bytes on top of its key and
- * value.
+ * `LEASED` is set, the lease follows (two words). If `STAMPED` is set, the time follows (two words), and the number of
+ * the author, or 0. So a key that was written once takes 40 bytes on top of its key and value.
  */
 export const ID = 0;
 export const KEY = 1;
@@ -29,10 +29,12 @@ export const VERSION = 2;
 export const PREVIOUS = 4;
 export const SKIP_POINTER = 5;
 export const DETAILS = 6;
+export const STAMP_WORDS = 3;
 
 export const WORD = 2 ** 32;
 /** The mask for the high word of a 53-bit number. */
 export const HIGH_BITS = 0x1fffff;
+export const STAMPED = 1 << 27;
 export const KEPT = 1 << 28;
 export const LEASED = 1 << 29;
 export const DETAILED = 1 << 30;
@@ -41,7 +43,10 @@ export const DELETED = 1 << 31;
 const LONG_KEY = 7 << 21;
 const LONG_KEY_SHIFT = 10;
 /** The bits of a version's `FLAGS` word that must be 0 in a valid snapshot. */
-const UNUSED = ~(HIGH_BITS | LONG_KEY | LEASED | DETAILED | DELETED);
+const UNUSED = ~(HIGH_BITS | LONG_KEY | STAMPED | LEASED | DETAILED | DELETED);
+
+/** A time has up to 48 bits, so that it is a valid date. */
+const MAX_HIGH_TIME = 0xffff;
 
 const VALUE_BITS = 21;
 const VALUE_MASK = (1 << VALUE_BITS) - 1;
@@ -72,7 +77,8 @@ export function tailOf(sizes: number, flags: number): number {
 
 /** The total length of a version in words, given its tail offset and flags. */
 export function lengthOf(tail: number, flags: number): number {
-  return tail + ((flags & DETAILED) === 0 ? 0 : DETAILS) + ((flags & LEASED) === 0 ? 0 : 2);
+  const stamp = (flags & STAMPED) === 0 ? 0 : STAMP_WORDS;
+  return tail + ((flags & DETAILED) === 0 ? 0 : DETAILS) + ((flags & LEASED) === 0 ? 0 : 2) + stamp;
 }
 
 /**
@@ -91,6 +97,8 @@ export function checkedLength(words: Uint32Array, start: number, end: number): n
     keyBytes > 0 && keyBytes <= MAX_KEY_BYTES && (flags & UNUSED) === 0 && !(isDeletion && valueBytesOf(sizes) > 0);
   if (length > end - start || !isPossible || ((flags & DETAILED) !== 0 && !hasDetails(words, fields + tail)))
     throw new DecodeError("the store has an impossible version");
+  if ((flags & STAMPED) !== 0 && (words[start + length - 2] as number) > MAX_HIGH_TIME)
+    throw new DecodeError("a version in the store has an impossible time");
   return length;
 }
 

@@ -1,6 +1,7 @@
 import { assert } from "../../base/codec/assert.ts";
 import { isOwnKey, suffixEndsAt } from "../own-keys.ts";
-import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
+import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem, type Stamp } from "../records.ts";
+import { Authors } from "./authors.ts";
 import { Column } from "./column.ts";
 import { headOf, type KeyNames } from "./key-tree.ts";
 import { NumberPool } from "./number-pool.ts";
@@ -30,6 +31,8 @@ import {
   tailOf,
   SIZES,
   sizesOf,
+  STAMP_WORDS,
+  STAMPED,
   valueBytesOf,
   VERSION,
   WORD,
@@ -60,6 +63,7 @@ export interface NewVersion {
   readonly createRevision: number;
   readonly version: number;
   readonly lease: LeaseId;
+  readonly stamp?: Stamp | undefined;
   /** The position of the change in the log. */
   readonly position: number;
 }
@@ -74,6 +78,7 @@ export class Versions implements KeyNames {
   readonly #skipBound: number;
   readonly #shift: number;
   readonly #mask: number;
+  readonly #authors = new Authors();
   readonly #ids = new NumberPool();
   readonly #numbers = new NumberPool();
   /** The address of each version, indexed by id. */
@@ -101,6 +106,11 @@ export class Versions implements KeyNames {
   /** The memory of the versions that were not removed. */
   get bytes(): number {
     return this.#slabs.heldBytes;
+  }
+
+  /** The memory of the authors' names, which are on the JavaScript heap. */
+  get authorBytes(): number {
+    return this.#authors.bytes;
   }
 
   /** The size of a slab, in words. */
@@ -182,6 +192,19 @@ export class Versions implements KeyNames {
     return BigInt.asIntN(64, (BigInt(this.#word(at, start + 1)) << 32n) | BigInt(this.#word(at, start)));
   }
 
+  timeMs(at: number): number | undefined {
+    return this.#timeAt(at, this.#stampStart(at));
+  }
+
+  author(at: number): string | undefined {
+    return this.#authors.name(this.#authorAt(at, this.#stampStart(at)));
+  }
+
+  stamp(at: number): Stamp | undefined {
+    const timeMs = this.timeMs(at);
+    return timeMs === undefined ? undefined : { timeMs, author: this.author(at) };
+  }
+
   keyOf(number: number): Uint8Array {
     return this.key(this.#newest.get(number));
   }
@@ -211,17 +234,21 @@ export class Versions implements KeyNames {
   }
 
   record(at: number): KeyRecord {
+    const stamp = this.#stampStart(at);
     return {
       value: this.value(at),
       createRevision: this.createRevision(at),
       modRevision: this.revision(at),
       version: this.version(at),
       lease: this.lease(at),
+      timeMs: this.#timeAt(at, stamp),
+      author: this.#authors.name(this.#authorAt(at, stamp)),
     };
   }
 
   /** The record with its key. The value is empty unless requested. */
   item(at: number, withValue: boolean): RangeItem {
+    const stamp = this.#stampStart(at);
     return {
       key: this.key(at),
       value: withValue ? this.value(at) : NO_VALUE,
@@ -229,6 +256,8 @@ export class Versions implements KeyNames {
       modRevision: this.revision(at),
       version: this.version(at),
       lease: this.lease(at),
+      timeMs: this.#timeAt(at, stamp),
+      author: this.#authors.name(this.#authorAt(at, stamp)),
     };
   }
 
@@ -323,13 +352,14 @@ export class Versions implements KeyNames {
    * `isRewritten` tells whether that key has an older version.
    */
   place(version: Omit<NewVersion, "number" | "position">, isRewritten = false): number {
-    const { key, value, revision } = version;
+    const { key, value, revision, stamp } = version;
     const isDetailed = isRewritten || version.version !== 1 || version.createRevision !== revision;
     const sizes = sizesOf(key.length, value === null ? 0 : value.length);
-    const flags = flagsOf(key.length) | (value === null ? DELETED : 0);
+    const flags = flagsOf(key.length) | (value === null ? DELETED : 0) | (stamp === undefined ? 0 : STAMPED);
     const tail = tailOf(sizes, flags);
     const leaseStart = tail + (isDetailed ? DETAILS : 0);
-    const at = this.#slabs.allocate(leaseStart + (version.lease === NO_LEASE ? 0 : 2));
+    const stampStart = leaseStart + (version.lease === NO_LEASE ? 0 : 2);
+    const at = this.#slabs.allocate(stampStart + (stamp === undefined ? 0 : STAMP_WORDS));
 
     const words = this.#slabs.words[at >>> this.#shift] as Uint32Array;
     const start = at & this.#mask;
@@ -341,6 +371,7 @@ export class Versions implements KeyNames {
     if (value !== null) copy(value, bytes, (start + HEADER) * 4 + key.length);
     if (isDetailed) this.#addDetails(at, tail, version);
     if (version.lease !== NO_LEASE) this.#addLease(at, leaseStart, version.lease);
+    if (stamp !== undefined) this.#addStamp(at, stampStart, stamp);
     return at;
   }
 
@@ -366,10 +397,12 @@ export class Versions implements KeyNames {
     const fields = start - POSITION;
     words[fields + POSITION] = place;
     words[fields + FLAGS] = (words[fields + FLAGS] as number) & ~KEPT;
-    if (!this.isDetailed(at)) return;
-    const details = fields + this.#tail(at);
-    words[details + PREVIOUS] = 0;
-    words[details + SKIP_POINTER] = 0;
+    if (this.isDetailed(at)) {
+      const details = fields + this.#tail(at);
+      words[details + PREVIOUS] = 0;
+      words[details + SKIP_POINTER] = 0;
+    }
+    if (this.#stampStart(at) !== 0) block.writeAuthor(this.author(at));
   }
 
   /**
@@ -382,6 +415,7 @@ export class Versions implements KeyNames {
     const at = this.#slabs.allocate(length + POSITION);
     copyWords(words, start, this.#slabs.words[at >>> this.#shift] as Uint32Array, (at & this.#mask) + POSITION, length);
     block.start += length;
+    if (this.#stampStart(at) !== 0) this.#setWord(at, POSITION + length - 1, this.#authors.use(block.readAuthor()));
     return at;
   }
 
@@ -397,6 +431,7 @@ export class Versions implements KeyNames {
     if (previous !== 0) this.#setWord(previous, NEXT, this.#word(at, NEXT));
     const id = this.#word(at, ID);
     const length = this.#length(at);
+    this.#authors.release(this.#authorAt(at, this.#stampStart(at)));
     this.#setWord(at, ID, 0);
     this.#addresses.set(id, 0);
     this.#ids.giveBack(id);
@@ -446,6 +481,25 @@ export class Versions implements KeyNames {
     this.#setWord(at, FLAGS, this.#word(at, FLAGS) | LEASED);
     this.#setWord(at, start, Number(lease & 0xffffffffn));
     this.#setWord(at, start + 1, Number((lease >> 32n) & 0xffffffffn));
+  }
+
+  #addStamp(at: number, start: number, { timeMs = 0, author }: Stamp): void {
+    this.#setWord(at, start, timeMs);
+    this.#setWord(at, start + 1, timeMs / WORD);
+    this.#setWord(at, start + 2, this.#authors.use(author));
+  }
+
+  /** Where the time and the author of a version begin; 0 if it has none. */
+  #stampStart(at: number): number {
+    return (this.#word(at, FLAGS) & STAMPED) === 0 ? 0 : this.#length(at) - STAMP_WORDS;
+  }
+
+  #timeAt(at: number, stamp: number): number | undefined {
+    return stamp === 0 ? undefined : this.#word(at, stamp + 1) * WORD + this.#word(at, stamp);
+  }
+
+  #authorAt(at: number, stamp: number): number {
+    return stamp === 0 ? 0 : this.#word(at, stamp + 2);
   }
 
   /** Links the newest version, which has the `DETAILED` flag, to its predecessor. */

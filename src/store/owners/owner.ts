@@ -30,7 +30,8 @@ export const NOBODY: Owner = Object.freeze({ name: "", confined: false, maxLease
  *     each a prefix and maxBytes u53. The command follows, perhaps with an etcd principal.
  */
 export const OWNER_CODE = 15;
-const HEAD_BYTES = 5;
+/** The code and the length of an owner or an author. */
+export const HEAD_BYTES = 5;
 const MIN_QUOTA_BYTES = 12;
 
 /** The bytes that go before each command of this owner. */
@@ -41,13 +42,13 @@ export function encodeOwner({ name, confined, maxLeases, quotas }: Owner): Uint8
   return new ByteWriter().u8(OWNER_CODE).bytes(body.view()).finish();
 }
 
-/** Where the owner of a command ends: 0 if it has none. */
-export function ownerEnd(bytes: Uint8Array): number {
-  if (bytes[0] !== OWNER_CODE) return 0;
-  if (bytes.length < HEAD_BYTES) return bytes.length;
+/** Where the owner or the author that begins at `start` ends. It is `start` if the command has no such `code` there. */
+export function prefixEnd(bytes: Uint8Array, start: number, code: number): number {
+  if (bytes[start] !== code) return start;
+  if (bytes.length < start + HEAD_BYTES) return bytes.length;
   let length = 0;
-  for (let at = HEAD_BYTES - 1; at > 0; at--) length = length * 256 + (bytes[at] as number);
-  return HEAD_BYTES + length;
+  for (let at = start + HEAD_BYTES - 1; at > start; at--) length = length * 256 + (bytes[at] as number);
+  return start + HEAD_BYTES + length;
 }
 
 /** The owner of a command that has one. The prefixes are views. Throws `DecodeError`. */

@@ -58,16 +58,20 @@ export class PrefixSizes {
     return quotaBytesOf(key, valueBytes) - quotaBytesOf(key, before?.value.length ?? null);
   }
 
-  *#measure(prefix: Uint8Array): Steps<number> {
-    let range = keysWithPrefix(prefix);
-    let size = 0;
-    for (;;) {
+  /** The size of a prefix. It is approximate if keys are written between the steps. */
+  *of(prefix: Uint8Array): Steps<number> {
+    const known = this.#sizes.get(byteStringOf(prefix));
+    if (known !== undefined) return known;
+    for (let [range, size] = [keysWithPrefix(prefix), 0]; ; yield) {
       const { items, more } = this.#store.page({ ...range, revision: 0, limit: this.#store.keysPerStep });
       for (const { key, value } of items) size += quotaBytesOf(key, value.length);
-      if (!more) break;
+      if (!more) return size;
       range = rangeAfter(range, items.at(-1)?.key);
-      yield;
     }
+  }
+
+  *#measure(prefix: Uint8Array): Steps<number> {
+    const size = yield* this.of(prefix);
     if (this.#sizes.size >= MAX_PREFIXES) {
       this.#sizes.clear();
       this.#lengths.clear();

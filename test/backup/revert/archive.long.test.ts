@@ -19,7 +19,7 @@ it("reverts to a time in the archive, and refuses the archive of another cluster
     await site.roundTrip();
     const line = "synod kv revert p/ --yes";
     expect(await person.run(`${line} --revision ${revision - 1}`, 1)).toMatch(/^SYNOD_ERR_COMPACTED.*--archive/);
-    expect(await person.run(`${line} --time ${time}`, 1)).toContain("need --archive");
+    expect(await person.run(`${line} --time ${time}`, 1)).toMatch(/^SYNOD_ERR_COMPACTED.*does not reach.*--archive/);
     expect(await person.run(`${line} --time ${time} --archive ${archive}`)).toContain(
       `Chose revision ${revision - 1} `,
     );
@@ -29,6 +29,29 @@ it("reverts to a time in the archive, and refuses the archive of another cluster
     const refusal = await person.run(`${line} --time ${time} --archive ${archive} --endpoint ${other.endpoints[0]}`, 1);
     expect(refusal).toContain("The archive has nothing of cluster");
     expect(await other.client.get("p/a")).toBeNull();
+  }));
+
+it("lists the writes that the history has lost from the archive, each once", () =>
+  withArchiving({}, async (site) => {
+    const { client, archive } = site;
+    const person = new Person({ SYNOD_ENDPOINT: site.cluster.urls.join() });
+    await client.put("p/kept", "0");
+    site.start();
+    await site.roundTrip();
+    await client.put("p/a", "1");
+    await site.roundTrip();
+    const time = new Date().toISOString();
+    for (const value of "23") await client.put("p/a", value);
+    await client.compact((await client.put("p/a", "4")).revision);
+    await site.roundTrip();
+    await client.put("p/a", "5");
+    const values = async (flags: string) =>
+      (await person.run(`synod kv history p/ ${flags}`)).match(/(?<=\+ )\d/g)?.join("");
+    expect(await values(`--archive ${archive}`)).toBe("543210");
+    expect(await values(`--archive ${archive} --since ${time}`)).toBe("5432");
+    expect(await person.run("synod kv history p/")).toMatch(
+      /\+ 4.*before the history.*anonymous.*created p\/kept.*add --archive/s,
+    );
   }));
 
 it("finds a time at which the archiver was down, although another archive worked", () =>

@@ -87,8 +87,10 @@ it("finds somebody else's delete behind many later writes", async () => {
   await client.delete("p/leased");
   await client.put("q", "");
   const output = await somebody().run("synod kv history p/");
-  expect(output).toMatch(new RegExp(`^${revision} +${revision - 1} +30 +0 +0 +p/10000$`, "m"));
-  expect(output).toContain(`begins at revision ${revision - 1}, and has 201 writes`);
+  expect(output).toMatch(
+    new RegExp(`^revision ${revision}\n.*\n.*\n\n    deleted p/10000$[^]*in all 30 deleted$`, "m"),
+  );
+  expect(output).toMatch(new RegExp(`Found 204 writes .* begins at revision ${revision - 1},`));
 });
 
 it("leaves locks, scheduled jobs and leased keys alone, in both directions", async () => {

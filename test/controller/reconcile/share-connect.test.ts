@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { planSharedConnect } from "../../../src/controller/plan/connect-config-map-copies.ts";
+import { remarksOn } from "../../../src/controller/plan/unmet-fields.ts";
 import { observeSharedConnect } from "../../../src/controller/reconcile/observe-shared-connect.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import { FakeApiServer } from "../../support/fake-api-server.ts";
@@ -29,11 +30,11 @@ describe("the connect ConfigMap in another namespace", () => {
     const cluster = resource({ security: { access: [{ namespace: "shop", may: "read" }] } });
     const client = new KubeClient(server.config);
     const sharedConnect = await observeSharedConnect(client, cluster, FILES);
-    const { actions, notices } = planSharedConnect(
-      observe({}, { cluster, installation: installation(grants), sharedConnect }),
-    );
+    const observed = observe({}, { cluster, installation: installation(grants), sharedConnect });
+    const { actions, notices } = planSharedConnect(observed);
     for (const action of actions) if (action.type === "shareConnect") await client.apply(action.object);
     expect(server.get(MAPS, NAME)?.["data"]).toEqual(after);
     expect(notices).toHaveLength(after === FILES ? 0 : 1);
+    expect(remarksOn(observed)).toEqual(notices.map(({ message }) => message));
   });
 });

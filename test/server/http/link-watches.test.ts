@@ -141,6 +141,7 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
     new MemoryAccounting(2 ** 30).of(new Socket()),
     service,
     {
+      Writer: ByteWriter,
       isFull: () => false,
       begun: () => {},
       changes: (ids) => sent.push(ids),

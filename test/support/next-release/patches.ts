@@ -29,22 +29,23 @@ export function addVersion({ BY_CODE, COMMANDS, CommandFields, STATE_VERSIONS }:
  * function that undoes it.
  */
 export function usePut(
-  { COMMANDS, decodeCommand, WriteAdmission }: Internals,
+  { COMMANDS, commandStart, decodeCommand, WriteAdmission }: Internals,
   chooses: (key: string) => boolean,
 ): () => void {
   const write = Reflect.get(WriteAdmission.prototype, "submit");
   WriteAdmission.prototype.submit = function (bytes, ...rest) {
-    const command = bytes[0] === COMMANDS.put.code ? decodeCommand(bytes) : null;
+    const start = commandStart(bytes);
+    const command = bytes[start] === COMMANDS.put.code ? decodeCommand(bytes.subarray(start)) : null;
     const isChosen = command?.type === "put" && chooses(Buffer.from(command.key).toString());
-    write.call(this, isChosen ? asNextPut(bytes) : bytes, ...rest);
+    write.call(this, isChosen ? withCode(bytes, NEXT_PUT, start) : bytes, ...rest);
   };
   return () => {
     WriteAdmission.prototype.submit = write;
   };
 }
 
-function withCode(command: Uint8Array, code: number): Uint8Array {
+function withCode(command: Uint8Array, code: number, at = 0): Uint8Array {
   const copy = Uint8Array.from(command);
-  copy[0] = code;
+  copy[at] = code;
   return copy;
 }

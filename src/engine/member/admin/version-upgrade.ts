@@ -5,7 +5,15 @@ import type { Context } from "../context.ts";
 import type { StateHashCheck } from "../forks/state-hash-check.ts";
 import type { WriteAdmission } from "../writes/write-admission.ts";
 
-type Needs = Pick<Context, "parts" | "machine" | "core" | "peers" | "newestVersion" | "status" | "state" | "others">;
+type Needs = Pick<
+  Context,
+  "parts" | "machine" | "clock" | "core" | "peers" | "newestVersion" | "status" | "state" | "others"
+>;
+
+/** How long writes wait for an upgrade that is due. It takes two syncs, unless a disk fails. */
+const MAX_WAIT_MS = 1_000;
+/** Up to this log time a cluster is new, and its members are still connecting to each other. */
+const NEW_CLUSTER_MS = 5_000;
 
 /**
  * Upgrades the state to a version that has more commands, once every member understands it (rule 25a, rolling updates):
@@ -25,11 +33,26 @@ export class VersionUpgrade {
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
+  #dueAtMs: number | null = null;
 
   constructor(context: Needs, writes: WriteAdmission, states: StateHashCheck | null = null) {
     this.#context = context;
     this.#writes = writes;
     this.#states = states;
+    writes.expectsUpgrade = () => this.#isImminent();
+  }
+
+  /** Whether writes should wait for the upgrade. So even the first write to a new cluster has the newest version. */
+  #isImminent(): boolean {
+    const { state, others, peers, clock } = this.#context;
+    const ofUnlinked = state.logTimeMs < NEW_CLUSTER_MS ? Infinity : 0;
+    if (others.some(({ id }) => (peers.versionOf(id) ?? ofUnlinked) <= state.version)) {
+      this.#dueAtMs = null;
+      return false;
+    }
+    if (this.#dueAtMs === null) this.advance();
+    this.#dueAtMs ??= clock.nowMs();
+    return clock.nowMs() < this.#dueAtMs + MAX_WAIT_MS;
   }
 
   /** Moves the version upgrade forward if possible. Called about once a second, and when a link has come up. */

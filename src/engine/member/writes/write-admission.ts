@@ -88,6 +88,8 @@ export interface Admitted {
  * Later, the core can refuse it for a full disk or backlog (`WriteRouter.failed`), and the state when it is applied.
  */
 export class WriteAdmission {
+  /** Whether the state version is about to rise. `VersionUpgrade` sets this. */
+  expectsUpgrade: () => boolean = () => false;
   readonly #context: Needs;
   readonly #snapshots: SnapshotTaker;
   readonly #memory: MemoryQuota;
@@ -213,15 +215,22 @@ export class WriteAdmission {
     };
   }
 
-  /** Takes the writes that this leader may propose now. Those that grow the state wait while log or memory is full. */
+  /**
+   * Takes the writes that this leader may propose now. Those that grow the state wait while log or memory is full.
+   * Those that would be downgraded wait if the state version is about to rise.
+   */
   takeToPropose(roomBytes: number): Admitted {
-    this.#refuseAbove(this.#context.state.version);
+    const { state, commands, newestVersion } = this.#context;
+    this.#refuseAbove(state.version);
+    const isNewer = ({ command }: Write): boolean => commands.versionOf(command) > state.version;
+    const awaitsUpgrade = state.version < newestVersion && this.#waiting.some(isNewer) && this.expectsUpgrade();
+    const early = awaitsUpgrade ? this.#remove(isNewer) : [];
     const { full } = this.#memory;
     const grows = ({ command }: Write): boolean => this.#context.commands.grows(command);
     if (full && this.#memory.exhausted) this.#refuseForQuota(this.#remove(grows));
     const growing = full || this.#logIsFull ? this.#remove(grows) : [];
     const admitted = this.#takeBatch(null, roomBytes);
-    for (const write of growing) this.requeue(write);
+    for (const write of [...early, ...growing]) this.requeue(write);
     return admitted;
   }
 
@@ -230,9 +239,9 @@ export class WriteAdmission {
     for (const write of writes) this.answer(write, noSpaceError("memory"));
   }
 
-  /** Takes the writes that this member may forward to `leader` now. */
-  takeToForward(leader: MemberId): Admitted {
-    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first);
+  /** Takes the writes that this member may forward to `leader` now. `version` is that of their link. */
+  takeToForward(leader: MemberId, version: number): Admitted {
+    this.#refuseAbove(version);
     return this.#takeBatch(leader, Infinity);
   }
 
@@ -251,7 +260,8 @@ export class WriteAdmission {
    */
   #refuseAbove(version: number): void {
     if (version >= this.#context.machine.versions.newest) return;
-    for (const write of this.#remove(({ command }) => this.#context.commands.versionOf(command) > version))
+    const { versionOf, downgrade } = this.#context.commands;
+    for (const write of this.#remove(({ command }) => versionOf(downgrade(command, version)) > version))
       this.answer(write, tooNewError(this.#context));
   }
 

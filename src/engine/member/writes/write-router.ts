@@ -141,7 +141,8 @@ export class WriteRouter {
 
   #proposeAll(all: readonly Write[], grows: boolean): void {
     for (const batch of this.#split(all)) {
-      const { writes, commands } = this.#context.commands.join(batch);
+      const { writes, commands: joined } = this.#context.commands.join(batch);
+      const commands = joined.map((command) => this.#context.commands.downgrade(command, this.#context.state.version));
       const prefix = this.#timeCommands(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
       commands.unshift(...prefix);
       const proposalId = this.#open(writes, null, prefix.length);
@@ -175,10 +176,11 @@ export class WriteRouter {
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */
   #forward(leader: MemberId): boolean {
     let accepted = true;
-    const { writes: taken, hasMore } = this.#admission.takeToForward(leader);
+    const version = this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first;
+    const { writes: taken, hasMore } = this.#admission.takeToForward(leader, version);
     for (const writes of this.#split(taken)) {
       const id = this.#open(writes, leader, 0);
-      const commands = writes.map((write) => write.command);
+      const commands = writes.map((write) => this.#context.commands.downgrade(write.command, version));
       if (this.#context.peers.send(leader, { type: "forward", id, commands })) continue;
       accepted = false;
       this.#requeue(id);

@@ -17,9 +17,15 @@ const base64 = described({ type: "string", contentEncoding: "base64" }, text);
 const revision = about("The revision of the store.", integer);
 
 const KEY = { key: text, keyBase64: about("Takes the place of a `key` that is not UTF-8.", base64) };
-const RECORD = { value: base64, createRevision: integer, modRevision: integer, version: integer, lease: readLeaseId };
-const record = titled("KeyRecord", shape(RECORD, ["lease"]));
-const items = listOf(titled("Item", shape({ ...KEY, ...RECORD }, ["key", "keyBase64", "lease"])));
+export const STAMP = {
+  timeMs: about("When it was written, in milliseconds since 1970 by the leader's clock. Absent if unknown.", integer),
+  author: about("Who wrote it, such as `token:deploy`, `anonymous` or `expiry`. Absent if unknown.", text),
+};
+const COUNTERS = { createRevision: integer, modRevision: integer, version: integer };
+const RECORD = { value: base64, ...COUNTERS, lease: readLeaseId, ...STAMP };
+const OPTIONAL = ["lease", "timeMs", "author"] as const;
+const record = titled("KeyRecord", shape(RECORD, OPTIONAL));
+const items = listOf(titled("Item", shape({ ...KEY, ...RECORD }, ["key", "keyBase64", ...OPTIONAL])));
 const PAGE = { revision, count: integer, items, more: boolean, cursor: text };
 
 export const written = shape({ revision });
@@ -43,7 +49,15 @@ export const transactionResult = shape({
 
 const place = about("The index in the lock's queue, from 0.", integer);
 const CONTENDER = { key: text, token: integer, lease: readLeaseId, value: base64, place, remainingMs: integer };
-const contenders = listOf(titled("Contender", shape(CONTENDER)));
+const WHO = {
+  author: STAMP.author,
+  joinedMs: about("When it joined the queue, in milliseconds since 1970. Absent if unknown.", integer),
+  heldSinceMs: about("When a holder's turn came. Absent if unknown.", integer),
+  orEarlier: about("The turn is compacted. It came at `heldSinceMs` or earlier.", boolean),
+};
+const contenders = listOf(
+  titled("Contender", shape({ ...CONTENDER, ...WHO }, ["author", "joinedMs", "heldSinceMs", "orEarlier"])),
+);
 const TITLE = { name: text, kind: oneOf("lock", "semaphore", "partition", "worker"), limit: integer, partition: text };
 const count = about("The number of the lock's holders and waiters, on all pages.", integer);
 const lock = shape({ ...TITLE, count, holders: contenders, waiters: contenders }, ["limit", "partition"]);
@@ -74,7 +88,7 @@ const change = shape({ type: oneOf("put", "delete"), ...KEY, ...RECORD, previous
   "createRevision",
   "modRevision",
   "version",
-  "lease",
+  ...OPTIONAL,
   "previous",
 ]);
 

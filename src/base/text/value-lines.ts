@@ -1,5 +1,5 @@
 import { structuredPatch } from "diff";
-import { decode, hexOf, textOf } from "./text.ts";
+import { decode, hexOf, textOf } from "./byte-text.ts";
 
 export type Format = "text" | "json" | "hex";
 
@@ -8,6 +8,8 @@ export interface Row {
   readonly label: string;
   readonly text: string;
   readonly kind: "same" | "added" | "removed" | "gap";
+  /** The start and the end of the part of `text` in which a changed line differs from its counterpart. */
+  readonly mark?: readonly [number, number] | undefined;
 }
 
 /** The most rows shown for a value, because browsers limit a list's height. The largest value fits in hex. */
@@ -18,6 +20,8 @@ const MAX_INDENT = 20;
 /** The limit on lines times edits in a diff, because its running time is proportional to that product. */
 const MAX_DIFF_WORK = 20_000_000;
 const MAX_EDITS = 2_000;
+/** How many characters a changed line keeps on each side of its changed part, so that this part is in sight. */
+const CONTEXT = 30;
 
 /** The formats that fit a value, the best one first. */
 export function formatsOf(bytes: string): readonly [Format, ...Format[]] {
@@ -78,21 +82,48 @@ export function diffRows(before: string, after: string, format: Format): Row[] |
   if (patch === undefined) return null;
   return patch.hunks.flatMap(({ newStart, lines }): Row[] => [
     ...(newStart > 1 ? [{ label: "⋯", text: `line ${newStart}`, kind: "gap" } as const] : []),
-    ...lines.flatMap((line) =>
-      wrap({
+    ...markChanges(
+      lines.map((line) => ({
         label: line.charAt(0),
         text: line.slice(1),
         kind: line[0] === "+" ? "added" : line[0] === "-" ? "removed" : "same",
-      }),
-    ),
+      })),
+      format === "hex" ? Infinity : CONTEXT,
+    ).flatMap(wrap),
   ]);
 }
 
+/** Pairs each run of removed rows with the added rows after it, and marks where the two of a pair differ. */
+function markChanges(rows: Row[], context: number): Row[] {
+  const signs = rows.map(({ label }) => label).join("");
+  for (const { index, 1: removed = "", 2: added = "" } of signs.matchAll(/(-+)(\+*)/g)) {
+    for (let at = index; at < index + Math.min(removed.length, added.length); at++) {
+      const [old, now] = [rows[at] as Row, rows[at + removed.length] as Row];
+      [rows[at], rows[at + removed.length]] = [marked(old, now, context), marked(now, old, context)];
+    }
+  }
+  return rows;
+}
+
+function marked(row: Row, other: Row, context: number): Row {
+  const [own, theirs] = [[...row.text], [...other.text]];
+  const common = Math.min(own.length, theirs.length);
+  let [head, tail] = [0, 0];
+  while (head < common && own[head] === theirs[head]) head += 1;
+  while (head + tail < common && own.at(-1 - tail) === theirs.at(-1 - tail)) tail += 1;
+  const end = own.length - tail;
+  const before = (head > context ? "…" : "") + own.slice(Math.max(0, head - context), head).join("");
+  const changed = own.slice(head, end).join("");
+  const after = own.slice(end, end + context).join("") + (tail > context ? "…" : "");
+  return { ...row, text: before + changed + after, mark: [before.length, before.length + changed.length] };
+}
+
 /** Splits a long row into several, because a browser takes seconds to lay out a megabyte in one row. */
-function wrap(row: Row): Row[] {
-  return (row.text.match(/.{1,200}/gsu) ?? [""]).map((text, index) => ({
+function wrap({ mark, ...row }: Row): Row[] {
+  return Array.from(row.text.matchAll(/.{1,200}|^$/gsu), ({ 0: text, index }) => ({
     ...row,
     text,
     label: index === 0 ? row.label : "",
+    ...(mark && { mark: [Math.max(0, mark[0] - index), Math.max(0, mark[1] - index)] as const }),
   }));
 }

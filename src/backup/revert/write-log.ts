@@ -1,0 +1,119 @@
+import { count, printable, showBytes } from "../../base/text/printable.ts";
+import { timeText } from "../../base/text/times.ts";
+import { diffRows, formatsOf, valueRows } from "../../base/text/value-lines.ts";
+import { byteStringOf } from "../../store/key.ts";
+import { type Change, type KeyRecord, NO_LEASE, type Stamp } from "../../store/records.ts";
+
+/** How much of a write is shown: its first keys, until they have this many bytes, and the first lines of each. */
+const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 20 };
+
+/** One revision, described for people. */
+export interface LoggedWrite {
+  readonly revision: number;
+  /** How much it has deleted and overwritten, of the keys that a revert can put back. */
+  readonly harm: number;
+  readonly text: string;
+}
+
+/** Some of the writes to a range, oldest first, and the number of all. */
+export interface Writes {
+  readonly total: number;
+  readonly shown: readonly LoggedWrite[];
+}
+
+type Effect = "deleted" | "changed" | "created";
+
+interface ShownChange {
+  readonly key: string;
+  readonly effect: Effect;
+  /** The values as byte strings. Null if the key did not exist, or that version is compacted. */
+  readonly before: string | null;
+  readonly after: string | null;
+}
+
+interface Summary extends Stamp {
+  readonly revision: number;
+  readonly counts: Record<Effect, number>;
+  readonly changes: ShownChange[];
+  harm: number;
+  bytes: number;
+}
+
+/** The last `limit` writes, and the `limit` that did most harm, so that a busy writer cannot hide a large delete. */
+export function selectWrites<T extends Pick<LoggedWrite, "harm">>(all: readonly T[], limit: number): T[] {
+  const worst = new Set(all.toSorted((a, b) => a.harm - b.harm).slice(-limit));
+  return all.filter((each, index) => worst.has(each) || index >= all.length - limit);
+}
+
+/** Takes changes in the order of their revisions, and keeps the writes that `selectWrites` chooses. */
+export class WriteLog {
+  total = 0;
+  readonly #limit: number;
+  #kept: Summary[] = [];
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /** Copies what it keeps. */
+  add({ key, revision, record, previous, deletion }: Change): void {
+    if (this.#kept.at(-1)?.revision !== revision) this.#begin(revision, record ?? deletion ?? {});
+    const write = this.#kept.at(-1) as Summary;
+    const effect = record === null ? "deleted" : record.version === 1 ? "created" : "changed";
+    write.counts[effect] += 1;
+    if (((record ?? previous)?.lease ?? NO_LEASE) === NO_LEASE)
+      write.harm += { deleted: 2, changed: 1, created: 0 }[effect];
+    if (write.changes.length === SHOWN.keys || write.bytes > SHOWN.bytes) return;
+    const valueOf = (version: KeyRecord | null): string | null => version && byteStringOf(version.value);
+    write.changes.push({ key: showBytes(key), effect, before: valueOf(previous), after: valueOf(record) });
+    write.bytes += (previous?.value.length ?? 0) + (record?.value.length ?? 0);
+  }
+
+  #begin(revision: number, { timeMs, author }: Stamp): void {
+    if (this.#kept.length > 4 * this.#limit) this.#kept = selectWrites(this.#kept, this.#limit);
+    const counts = { deleted: 0, changed: 0, created: 0 };
+    this.#kept.push({ revision, timeMs, author, counts, changes: [], harm: 0, bytes: 0 });
+    this.total += 1;
+  }
+
+  finish(): Writes {
+    const described = (write: Summary): LoggedWrite => ({
+      revision: write.revision,
+      harm: write.harm,
+      text: textOf(write),
+    });
+    return { total: this.total, shown: selectWrites(this.#kept, this.#limit).map(described) };
+  }
+}
+
+function textOf({ revision, timeMs, author = "unknown", counts, changes }: Summary): string {
+  const all = counts.deleted + counts.changed + counts.created;
+  const sums = Object.entries(counts).flatMap(([effect, keys]) => (keys === 0 ? [] : `${keys} ${effect}`));
+  const body = changes.flatMap((change) => [
+    `${change.effect} ${change.key}`,
+    ...linesOf(change).map((line) => `  ${line}`),
+  ]);
+  if (all > changes.length) body.push(`and ${count(all - changes.length, "more key")}; in all ${sums.join(", ")}`);
+  const head = [
+    `revision ${revision}`,
+    `Author: ${author}`,
+    `Time:   ${timeMs === undefined ? "unknown" : timeText(timeMs)}`,
+  ];
+  return [...head, "", ...body.map((line) => `    ${line}`), ""].map(printable).join("\n");
+}
+
+function linesOf({ effect, before, after }: ShownChange): string[] {
+  const values = [before, after].filter((value) => value !== null);
+  if (values.some((value) => formatsOf(value)[0] === "hex"))
+    return [`(${values.map(({ length }) => length).join(" → ")} bytes, not text)`];
+  if (before === after) return before === null ? [] : ["(the same value)"];
+  const whole = (value: string | null, sign: string) =>
+    value === null ? [] : valueRows(value, "text").map(({ label, text }) => ({ label: label && sign, text }));
+  const rows = (before !== null && after !== null && diffRows(before, after, "text")) || [
+    ...whole(before, "-"),
+    ...whole(after, "+"),
+  ];
+  const lines = rows.slice(0, SHOWN.lines).map(({ label, text }) => `${label || " "} ${text}`);
+  if (rows.length > SHOWN.lines) lines.push(`(${count(rows.length - SHOWN.lines, "more line")})`);
+  return effect === "changed" && before === null ? ["(the value before is compacted)", ...lines] : lines;
+}

@@ -1,0 +1,47 @@
+import { Column } from "./column.ts";
+import { NumberPool } from "./number-pool.ts";
+
+/** The memory of a name's entries and of its string, without the characters. */
+const NAME_BYTES = 100;
+
+/** Numbers the authors of versions, so that each name is stored once. A name goes with the last version that has it. */
+export class Authors {
+  bytes = 0;
+  readonly #numbers = new Map<string, number>();
+  /** Indexed by number. The number 0 stands for an unknown author. */
+  readonly #names: (string | undefined)[] = [undefined];
+  readonly #uses = new Column();
+  readonly #pool = new NumberPool();
+
+  name(number: number): string | undefined {
+    return this.#names[number];
+  }
+
+  /** Counts one more version of this author, and returns its number. */
+  use(name: string | undefined): number {
+    if (name === undefined) return 0;
+    const number = this.#numbers.get(name) ?? this.#add(name);
+    this.#uses.set(number, this.#uses.get(number) + 1);
+    return number;
+  }
+
+  release(number: number): void {
+    const name = this.#names[number];
+    if (name === undefined) return;
+    this.#uses.set(number, this.#uses.get(number) - 1);
+    if (this.#uses.get(number) > 0) return;
+    this.#numbers.delete(name);
+    this.#names[number] = undefined;
+    this.#pool.giveBack(number);
+    this.bytes -= NAME_BYTES + name.length;
+  }
+
+  #add(name: string): number {
+    const number = this.#pool.take();
+    this.#numbers.set(name, number);
+    this.#names[number] = name;
+    this.#uses.set(number, 0);
+    this.bytes += NAME_BYTES + name.length;
+    return number;
+  }
+}

@@ -1,0 +1,50 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { startCluster } from "../../src/local/testing/index.ts";
+import { Person } from "../backup/revert/person.ts";
+import { kv } from "./run-synod.ts";
+
+let cluster: Awaited<ReturnType<typeof startCluster>>;
+beforeAll(async () => {
+  cluster = await startCluster();
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+const run = async (line: string): Promise<string> =>
+  String((await kv(cluster.endpoints.join(), line.split(" "))).output);
+
+it("the first write to a new cluster has its author", async () => {
+  await cluster.client.put("first", "");
+  expect(await cluster.client.get("first")).toMatchObject({ author: expect.any(String), timeMs: expect.any(Number) });
+});
+
+it("get, list, export, history and revert take a time without an archive", async () => {
+  const { client, endpoints } = cluster;
+  await client.put("p/a", "old");
+  await pause(5);
+  const time = new Date().toISOString();
+  await pause(5);
+  await client.put("p/a", "new");
+  const outputs = await Promise.all(
+    ["get p/a", "list p/ --values", "export p/"].map((line) => run(`${line} --time ${time}`)),
+  );
+  expect(outputs).toEqual(["old", "p/a\told\n", expect.stringContaining('"old"')]);
+  expect(await run(`history p/ --since ${time}`)).toMatch(
+    /^revision .*\n.*\n.*\n\n {4}changed p\/a\n {6}- old\n {6}\+ new\n$/,
+  );
+  expect((await run("history p/ --since 1h")).match(/^revision/gm)).toHaveLength(2);
+  await new Person({ SYNOD_ENDPOINT: endpoints.join() }).run(`synod kv revert p/ --yes --time ${time}`);
+  expect((await client.get("p/a"))?.value).toBe("old");
+});
+
+it("the history keeps hostile, binary and long values off the terminal", async () => {
+  const { client } = cluster;
+  await client.put("q/\u001B[2J", "\u009B\nrevision 9");
+  await client.bytes().put("q/binary", Uint8Array.of(0xff, 0));
+  for (const end of "ab") await client.put("q/long", "x".repeat(500_000) + end);
+  const output = await run("history q/");
+  expect(output.replaceAll("\n", "")).not.toMatch(/\p{Cc}/u);
+  expect(output.match(/^revision/gm)).toHaveLength(4);
+  expect(output).toMatch(/- …x{30}a\n +\+ …x{30}b\n.*more lines.*2 bytes, not text/s);
+  expect(output.length).toBeLessThan(6_000);
+});
