@@ -89,8 +89,8 @@ describe("a backup", () => {
   });
 
   it("is refused if its state has a later version (check 39)", () => {
-    const newer = new StoreState().resumeAt({ ...new StoreState().position, version: 2 });
+    const newer = new StoreState().resumeAt({ ...new StoreState().position, version: 3 });
     const parts = Array.from(backupBytes(FACTS, newer.snapshot().chunks()), (part) => Buffer.from(part));
-    expect(() => read(Buffer.concat(parts))).toThrow("the state has version 2, which this release does not know");
+    expect(() => read(Buffer.concat(parts))).toThrow("the state has version 3, which this release does not know");
   });
 });

@@ -64,7 +64,7 @@ describe("in a secured cluster", () => {
     const { headers } = await fetchWith({ ca: ca.cert, token: secret("jobs") })(`${cluster.url}/v1/kv/jobs/b`, {
       method: "GET",
     });
-    expect(headers).toMatchObject({ "synod-time-ms": String(timeMs), "synod-author": "token:all" });
+    expect([headers.get("synod-time-ms"), headers.get("synod-author")]).toEqual([String(timeMs), "token:all"]);
     expect(JSON.parse((await cluster.call(secret("jobs"), "GET /v1/kv?prefix=jobs/")).slice(4)).items).toMatchObject([
       stamp,
     ]);
@@ -87,14 +87,12 @@ describe("in a secured cluster", () => {
 
     const lock = await holdLock(team, "team/lock");
     await expect(lock.client.put("team/more", "")).rejects.toThrow(full);
-    await expect(
-      team.transaction({
-        then: [
-          { put: "team/x.last-tick~synod", value: "" },
-          { put: "team/more", value: "" },
-        ],
-      }),
-    ).rejects.toThrow(full);
+    const both = JSON.stringify({
+      then: ["x.last-tick~synod", "more"].map((key) => ({ put: `team/${key}`, value: "" })),
+    });
+    expect(await cluster.call(secret("nobody"), "POST /v1/transactions", { body: Buffer.from(both) })).toContain(
+      "SYNOD_ERR_QUOTA",
+    );
     expect(await run("nobody", "locks team/")).toMatch(/team\/lock +lock +holds +20.*ago\) +token:nobody/);
     expect(await run("nobody", "lock --once-in 1h team/nightly -- echo ran")).toContain("ran");
     const { id: lease } = await team.grantLease({ ttlMs: 600_000 });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Service, WriteOutcome } from "../../../src/api/service.ts";
+import { forVersion } from "../../../src/store/owners/author.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { Permissions } from "../../../src/server/gate/permissions.ts";
 import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
@@ -9,9 +10,10 @@ const ONE_PREFIX = new Permissions([{ prefix: "a", may: "write" }]);
 const KEY = Buffer.from("a");
 
 function writerOf(machine: Machine, scope: string | null, permissions: Permissions): (command: Uint8Array) => unknown {
-  const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
+  const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(forVersion(command, 1))) };
   const client = {
     scope,
+    author: scope ?? "anonymous",
     flow: scope ?? "address:10.0.0.1",
     permissions,
     counters: { writes: 0, writtenBytes: 0 },

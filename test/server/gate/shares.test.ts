@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { forVersion } from "../../../src/store/owners/author.ts";
 import { connect } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
@@ -36,8 +37,14 @@ function writerAt(
   scope: string | null = null,
 ): Write {
   let result: Result;
-  const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
-  const client = { scope, flow: addressFlow(address), permissions, counters: {} } as Authority;
+  const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(forVersion(command, 1))) };
+  const client = {
+    scope,
+    author: scope ?? "anonymous",
+    flow: addressFlow(address),
+    permissions,
+    counters: {},
+  } as Authority;
   return (command) => {
     new AuthorizedService(member as Service, client).write(command, () => {});
     return result;
@@ -155,14 +162,15 @@ it.each<[string, number, () => Take | Promise<Take>, string?]>([
 
 it.each<[string, Permissions, boolean, boolean]>([
   ["addresses share one flow", Permissions.ALL_KEYS, false, true],
-  ["principals that may write all keys share one flow", Permissions.ALL_KEYS, true, true],
+  ["principals that may write all keys have a flow each", Permissions.ALL_KEYS, true, false],
   ["principals with a prefix have a flow each", new Permissions([{ prefix: "a", may: "write" }]), true, false],
 ])("in the write queue, the plain puts of %s", (_, permissions, isPrincipal, neighbourIsRefused) => {
   const world = new WriteWorld({ maxWrites: 40, maxBytes: 40_000 });
   const isRefused = (address: string): boolean => {
     let refused = false;
     const member: Pick<Service, "write"> = { write: (command) => void (refused = world.submit(command).length > 0) };
-    const client = { scope: isPrincipal ? address : null, flow: addressFlow(address), permissions, counters: {} };
+    const scope = isPrincipal ? address : null;
+    const client = { scope, author: scope ?? "anonymous", flow: addressFlow(address), permissions, counters: {} };
     new AuthorizedService(member as Service, client as Authority).write(put("a", ""), () => {});
     return refused;
   };

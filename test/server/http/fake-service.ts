@@ -1,4 +1,5 @@
 import { RecentEvents } from "../../../src/server/service/recent-events.ts";
+import { forVersion } from "../../../src/store/owners/author.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../harness/seed.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
@@ -117,7 +118,7 @@ export class FakeService implements Service {
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
     this.#answer(() => {
-      const result = this.state.apply(this.state.slot + 1, command);
+      const result = this.state.apply(this.state.slot + 1, forVersion(command, this.state.version));
       this.watches.changed();
       return result;
     }, done);

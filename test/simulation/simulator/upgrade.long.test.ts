@@ -1,9 +1,12 @@
-import { beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it, vi } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { crc32 } from "../../../src/base/codec/crc32.ts";
 import { type PeerCodec, peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulateStore, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
+import { WriteAdmission } from "../../../src/engine/member/writes/write-admission.ts";
+import { COMMANDS } from "../../../src/store/command-table.ts";
+import { by } from "../../store/authors/stamped.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { addNextVersion, NEXT_VERSION, useNextPut } from "../../support/next-release/next-version.ts";
 
@@ -63,6 +66,21 @@ describe("a rolling update to a release with another message format", () => {
       expect(spoken.read.get(version)).toBeGreaterThan(1_000);
     }
   });
+});
+
+it("a rolling update from state version 1 keeps the members safe while clients name their authors", async () => {
+  const submit = Reflect.get(WriteAdmission.prototype, "submit");
+  let writes = 0;
+  const spy = vi.spyOn(WriteAdmission.prototype, "submit").mockImplementation(function (
+    this: WriteAdmission,
+    command,
+    done,
+  ) {
+    submit.call(this, command[0] === COMMANDS.put.code ? by(`token:${writes++ % 7}`, command) : command, done);
+  });
+  const reports = await updates({ ...PEER_CODEC, newest: 1 }, PEER_CODEC).finally(() => spy.mockRestore());
+  expect(reports.filter(({ stateVersion }) => stateVersion === 2).length).toBeGreaterThan(SEEDS / 2);
+  expect(writes).toBeGreaterThan(1_000);
 });
 
 describe("a rolling update to a release with the next version of the state", () => {

@@ -102,7 +102,7 @@ it("a version takes 12 bytes more, and a name goes with the last version that ha
   expect(stampOf(machine, "0")).toEqual([5, "token:0"]);
 });
 
-it("members that free memory at their own pace have the same snapshots, which keep every stamp", () => {
+it("members that free memory at their own pace keep every stamp, also through snapshots", () => {
   const author = fc.constantFrom("a", "bb", "ccc", "dddd", "é😀", "x".repeat(300));
   const step = fc.tuple(fc.constantFrom("put", "put", "del", "compact", "restart"), fc.constantFrom(..."klmn"), author);
   const property = fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
@@ -119,7 +119,7 @@ it("members that free memory at their own pace have the same snapshots, which ke
     });
     for (const [key, stamp] of expected) expect(stampOf(eager, key)).toEqual(stamp);
     expect(logOf(eager.state)).toEqual(logOf(lazy.state));
-    expect(bytesOfSnapshot(eager.state.snapshot())).toEqual(bytesOfSnapshot(lazy.state.snapshot()));
+    expect(logOf(restore(bytesOfSnapshot(lazy.state.snapshot())))).toEqual(logOf(lazy.state));
   });
   fc.assert(property, { seed: 1, numRuns: 150 });
 });

@@ -47,11 +47,12 @@ it("a lease that is renewed in time needs no other entries", async () => {
 });
 
 it("readers on every member see the time that the log lacks", async () => {
-  const { cluster } = await start(HOUR_MS);
+  const { cluster, leader } = await start(HOUR_MS);
+  const grantedAtMs = memberOf(leader).state.logTimeMs;
   await cluster.pass(30_000);
   for (const member of cluster.computers.map(memberOf)) {
     expect(member.state.logTimeMs).toBeLessThan(25_000);
-    expectWithin(member.logTimeMs, 29_700, 30_010);
+    expectWithin(member.logTimeMs - grantedAtMs, 29_700, 30_010);
   }
 });
 

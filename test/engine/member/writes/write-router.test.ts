@@ -5,6 +5,7 @@ import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { del, put } from "../../../store/helpers.ts";
+import { by } from "../../../store/authors/stamped.ts";
 import { addNextVersion, asNextPut } from "../../../support/next-release/next-version.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
 
@@ -347,6 +348,19 @@ describe("a command that is too new for the state", () => {
     const answers = [tooNew, put("a", "")].map((command) => world.submit(command));
     world.router.route();
     expect([answers, world.sentKeys]).toEqual([[["SYNOD_ERR_UPDATING"], []], [["a"]]]);
+  });
+
+  it.each([
+    [true, 1, false],
+    [true, 2, true],
+    [false, 1, false],
+    [false, 2, true],
+  ])("loses only its author (leads: %s, version: %i)", (leads, version, isKept) => {
+    const world = Object.assign(new WriteWorld(), { leads, stateVersion: leads ? version : 1, understood: version });
+    const [plain, authored] = [put("a", ""), by("name", put("a", ""))];
+    expect(world.submit(authored)).toEqual([]);
+    world.router.route();
+    expect(Array.from(world.sent[0]?.commands.at(-1) ?? [])).toEqual([...(isKept ? authored : plain)]);
   });
 
   it("does not hold up the command that raises the state", () => {

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import { DIRECTORY, BOOTSTRAP, Boot, Recorder } from "../fixtures.ts";
-import { addNextVersion } from "../../../support/next-release/next-version.ts";
+import { addNextVersion, NEXT_VERSION } from "../../../support/next-release/next-version.ts";
 import { writeIdentity } from "../../../../src/engine/storage/directory/identity-file.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
@@ -77,10 +77,10 @@ describe("the state version of a directory", () => {
     const disk = new SimulatedDisk();
     const { storage } = await Boot.start(disk);
     await storage.close();
-    const later = { identity: storage.identity, machine: "store", stateVersion: 3 };
+    const later = { identity: storage.identity, machine: "store", stateVersion: NEXT_VERSION + 1 };
     await writeIdentity(disk.fileSystem(), DIRECTORY, later);
     await expect(Boot.start(disk)).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
-    await writeIdentity(disk.fileSystem(), DIRECTORY, { ...later, stateVersion: 2 });
+    await writeIdentity(disk.fileSystem(), DIRECTORY, { ...later, stateVersion: NEXT_VERSION });
     await Boot.start(disk);
   });
 });
