@@ -127,7 +127,12 @@ export function writeItems(writer: ByteWriter, items: readonly RangeItem[]): voi
 }
 
 export function readItems(reader: ByteReader): RangeItem[] {
-  return reader.list(4 + MINIMUM_RECORD_BYTES, () => ({ key: reader.bytes(), ...readRecord(reader) }));
+  return reader.list(4 + MINIMUM_RECORD_BYTES, () => {
+    // Name each field, because a spread would take longer than the decoding.
+    const key = reader.bytes();
+    const { createRevision, modRevision, version, lease, value, timeMs, author } = readRecord(reader);
+    return { key, createRevision, modRevision, version, lease, value, timeMs, author };
+  });
 }
 
 /** A writer that leaves out stamps, for a client whose version of the protocol does not know them. */

@@ -24,7 +24,7 @@ import { endExpiredLeases } from "./leases/lease-expiry.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
-import { AUTHOR_CODE, authorEnd, authorOf, AUTHORS_SINCE, EXPIRY, yieldsToLogins } from "./owners/author.ts";
+import { authorEnd, authorOf, AUTHORS_SINCE, EXPIRY, yieldsToLogins } from "./owners/author.ts";
 import { NOBODY, type Owner, OWNER_CODE, ownerOf, prefixEnd } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
@@ -251,9 +251,9 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   protected override execute(bytes: Uint8Array): Execution<StoreResult> {
-    this.#stampAs(bytes[0] === AUTHOR_CODE ? authorOf(bytes) : undefined);
-    if (this.users.enabled && yieldsToLogins(bytes)) return { type: "denied", reason: "noUser" };
     const ownerStart = authorEnd(bytes);
+    this.#stampAs(authorOf(bytes, ownerStart));
+    if (yieldsToLogins(bytes) && this.users.enabled) return { type: "denied", reason: "noUser" };
     const ownerEnd = prefixEnd(bytes, ownerStart, OWNER_CODE);
     this.#owner = ownerEnd > ownerStart ? ownerOf(bytes.subarray(ownerStart)) : NOBODY;
     const command = ownerEnd === 0 ? bytes : bytes.subarray(ownerEnd);
@@ -265,7 +265,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** Gives the writes that follow this author, and the time of the current entry. */
   #stampAs(author: string | undefined): void {
-    if (this.version >= AUTHORS_SINCE) this.#store.stamp = { timeMs: this.loggedAtMs, author };
+    const store = this.#store;
+    const timeMs = this.loggedAtMs;
+    if (this.version < AUTHORS_SINCE || (store.stamp?.timeMs === timeMs && store.stamp.author === author)) return;
+    store.stamp = { timeMs, author };
   }
 
   /**

@@ -27,7 +27,7 @@ import { decodeCommand } from "../../store/commands.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { encodeAuthor } from "../../store/owners/author.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
-import { withoutEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
+import { withoutEtcdPrincipal, withPrefixes } from "../../store/etcd-users/etcd-principal.ts";
 import type { Transaction } from "../../store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
@@ -113,11 +113,10 @@ export class AuthorizedService implements Service {
   /** Prefixes a command with its author if it is a client's change to the store, and with its owner. */
   #prefixed(command: Uint8Array, reserve: number): Uint8Array {
     const owner = this.#ownerOf(command, reserve);
-    if (traitsOf(command)?.repeatable !== "withToken")
-      return owner === null ? command : Buffer.concat([owner, command]);
+    if (traitsOf(command)?.repeatable !== "withToken") return owner === null ? command : withPrefixes(owner, command);
     const yields = Boolean(this.#client.logins);
     const author = (this.#authors[Number(yields)] ??= encodeAuthor(this.#client.author, yields));
-    return Buffer.concat(owner === null ? [author, command] : [author, owner, command]);
+    return owner === null ? withPrefixes(author, command) : withPrefixes(author, owner, command);
   }
 
   /**

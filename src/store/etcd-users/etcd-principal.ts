@@ -33,6 +33,15 @@ export const ETCD_PRINCIPAL_CODE = 14;
 const MAX_SHARED_BYTES = 512;
 const shared = new ByteWriter(8_192);
 
+/** Joins encoded prefixes and a command. */
+export function withPrefixes(...parts: readonly Uint8Array[]): Uint8Array {
+  let bytes = 0;
+  for (const part of parts) bytes += part.length;
+  const writer = bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes);
+  for (const part of parts) writer.raw(part);
+  return writer.take();
+}
+
 /** Prefixes an encoded command with its etcd principal. The name must not exceed `MAX_NAME_BYTES`. */
 export function withEtcdPrincipal({ user, revision }: EtcdPrincipal, command: Uint8Array): Uint8Array {
   const bytes = command.length + 3 * user.length + 10;

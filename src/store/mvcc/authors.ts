@@ -1,4 +1,3 @@
-import { Column } from "./column.ts";
 import { NumberPool } from "./number-pool.ts";
 
 /** The memory of a name's entries and of its string, without the characters. */
@@ -10,8 +9,10 @@ export class Authors {
   readonly #numbers = new Map<string, number>();
   /** Indexed by number. The number 0 stands for an unknown author. */
   readonly #names: (string | undefined)[] = [undefined];
-  readonly #uses = new Column();
+  readonly #uses = [0];
   readonly #pool = new NumberPool();
+  /** The number that `use` returned last. Most versions have the author of the one before. */
+  #last = 0;
 
   name(number: number): string | undefined {
     return this.#names[number];
@@ -20,16 +21,14 @@ export class Authors {
   /** Counts one more version of this author, and returns its number. */
   use(name: string | undefined): number {
     if (name === undefined) return 0;
-    const number = this.#numbers.get(name) ?? this.#add(name);
-    this.#uses.set(number, this.#uses.get(number) + 1);
-    return number;
+    if (this.#names[this.#last] !== name) this.#last = this.#numbers.get(name) ?? this.#add(name);
+    (this.#uses[this.#last] as number) += 1;
+    return this.#last;
   }
 
   release(number: number): void {
     const name = this.#names[number];
-    if (name === undefined) return;
-    this.#uses.set(number, this.#uses.get(number) - 1);
-    if (this.#uses.get(number) > 0) return;
+    if (name === undefined || --(this.#uses[number] as number) > 0) return;
     this.#numbers.delete(name);
     this.#names[number] = undefined;
     this.#pool.giveBack(number);
@@ -40,7 +39,7 @@ export class Authors {
     const number = this.#pool.take();
     this.#numbers.set(name, number);
     this.#names[number] = name;
-    this.#uses.set(number, 0);
+    this.#uses[number] = 0;
     this.bytes += NAME_BYTES + name.length;
     return number;
   }

@@ -306,8 +306,12 @@ export class KeyStore implements StateTable {
     const before = this.#find(key, revision);
     if (before === 0) return false;
     const number = this.#versions.keyNumber(before);
-    const [lease, stamp, position] = [NO_LEASE, this.stamp, this.#history.end];
-    this.#write({ number, key, value: null, revision, createRevision: 0, version: 0, lease, stamp, position }, before);
+    const { stamp } = this;
+    const position = this.#history.end;
+    this.#write(
+      { number, key, value: null, revision, createRevision: 0, version: 0, lease: NO_LEASE, stamp, position },
+      before,
+    );
     this.#writing = true;
     return true;
   }

@@ -402,7 +402,8 @@ export class Versions implements KeyNames {
       words[details + PREVIOUS] = 0;
       words[details + SKIP_POINTER] = 0;
     }
-    if (this.#stampStart(at) !== 0) block.writeAuthor(this.author(at));
+    if (((words[fields + FLAGS] as number) & STAMPED) !== 0)
+      block.writeAuthor(this.#authors.name(words[block.end - 1] as number));
   }
 
   /**
@@ -484,9 +485,11 @@ export class Versions implements KeyNames {
   }
 
   #addStamp(at: number, start: number, { timeMs = 0, author }: Stamp): void {
-    this.#setWord(at, start, timeMs);
-    this.#setWord(at, start + 1, timeMs / WORD);
-    this.#setWord(at, start + 2, this.#authors.use(author));
+    const words = this.#slabs.words[at >>> this.#shift] as Uint32Array;
+    const first = (at & this.#mask) + start;
+    words[first] = timeMs;
+    words[first + 1] = timeMs / WORD;
+    words[first + 2] = this.#authors.use(author);
   }
 
   /** Where the time and the author of a version begin; 0 if it has none. */

@@ -33,9 +33,9 @@ export function authorEnd(command: Uint8Array): number {
   return prefixEnd(command, 0, AUTHOR_CODE);
 }
 
-/** The author of a command that has one. Throws `DecodeError`. */
-export function authorOf(command: Uint8Array): string {
-  return decodeAuthor(command, HEAD_BYTES + 1, authorEnd(command));
+/** The author of a command, if it has one. `end` comes from `authorEnd`. Throws `DecodeError`. */
+export function authorOf(command: Uint8Array, end: number): string | undefined {
+  return end === 0 ? undefined : decodeAuthor(command, HEAD_BYTES + 1, end);
 }
 
 export function yieldsToLogins(command: Uint8Array): boolean {

@@ -47,8 +47,8 @@ export function prefixEnd(bytes: Uint8Array, start: number, code: number): numbe
   if (bytes[start] !== code) return start;
   if (bytes.length < start + HEAD_BYTES) return bytes.length;
   let length = 0;
-  for (let at = start + HEAD_BYTES - 1; at > start; at--) length = length * 256 + (bytes[at] as number);
-  return start + HEAD_BYTES + length;
+  for (let at = start + HEAD_BYTES - 1; at > start; at--) length = (length << 8) | (bytes[at] as number);
+  return start + HEAD_BYTES + (length >>> 0);
 }
 
 /** The owner of a command that has one. The prefixes are views. Throws `DecodeError`. */
