@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
-import { parseClusterId, parseSince, timeOption, withPoint } from "./restore-point.ts";
+import { parseClusterId, parseSince, parseTimelineId, timeOption, withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
@@ -64,6 +64,11 @@ export function kvCommand(): Command {
       .option("--limit <count>", "list this many of each", parsePositive, 10)
       .option("--since <time>", "list only writes from this time on, such as 2026-01-31T12:00:00Z, or 2h", parseSince)
       .option("--archive <archive>", "read older writes from this directory or s3:// URL")
+      .option(
+        "--cluster <id>",
+        "use this timeline of the archive (default: the cluster at the endpoint)",
+        parseTimelineId,
+      )
       .action(async (text, flags, command) => (await import("./kv/history.ts")).history(text, flags, command)),
     revertCommand(),
   ];

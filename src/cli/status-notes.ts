@@ -1,4 +1,5 @@
 import { STORE_IDENTITY } from "../base/codec/formats.ts";
+import { AUTHORS_SINCE } from "../store/owners/author.ts";
 import { printable, shellWord } from "../base/text/printable.ts";
 import { chooseAdvice } from "../api/archiving.ts";
 import type { PeerStatus, Status } from "../api/service.ts";
@@ -191,13 +192,17 @@ function lostNote(first: Status, listed: readonly Status[]): string {
  * During an update, a note saying what the cluster cannot do yet, and which members it is waiting for. Otherwise empty.
  */
 function updateNote(listed: readonly Status[], others: Answers["others"]): string {
-  const newest = Math.max(...listed.map(({ newestStateVersion }) => newestStateVersion));
+  const ofStore = listed.some(({ machine }) => machine === STORE_IDENTITY.name) ? AUTHORS_SINCE : 0;
+  const newest = Math.max(ofStore, ...listed.map(({ newestStateVersion }) => newestStateVersion));
   if (listed.some(({ cluster, stateVersion }) => cluster !== null && stateVersion >= newest)) return "";
-  const older = listed.filter(({ newestStateVersion }) => newestStateVersion < newest);
-  const silent = others.filter(({ found }) => found === null).map(({ peer }) => peer);
-  const names = [...older, ...silent].map(({ name }) => name);
-  if (names.length === 0) return "";
-  return note(
-    `The update is not complete: new kinds of requests are refused until ${names.join(", ")} ${names.length === 1 ? "runs" : "run"} the new release.`,
-  );
+  const older = listed.filter(({ newestStateVersion }) => newestStateVersion < newest).map(({ name }) => name);
+  const silent = others.filter(({ found }) => found === null).map(({ peer }) => peer.name);
+  const steps = [
+    older.length > 0 && `the new release, without --hold-state-version, on ${older.join(", ")}`,
+    silent.length > 0 && `an answer from ${silent.join(", ")}`,
+  ].filter(Boolean);
+  if (steps.length === 0 || listed.every(({ cluster }) => cluster === null)) return "";
+  const lacksAuthors = listed.every(({ stateVersion }) => stateVersion < ofStore);
+  const effect = lacksAuthors ? "Writes get no time and no author" : "New kinds of requests are refused";
+  return note(`${effect} until the state version rises. That needs ${steps.join(", and ")}.`);
 }

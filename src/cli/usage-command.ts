@@ -83,7 +83,7 @@ async function historyTable(client: RawClient, prefixes: readonly string[]): Pro
   let reach = "";
   for (const prefix of prefixes) {
     const survey = await client.read({ type: "history", ...rangeOf(prefix), timeMs: 0 }, {}).catch(unlessUpdating);
-    if (survey === null) return "";
+    if (survey === null) return "This member's release does not tell the use of quotas, or who fills the history.\n";
     for (const { author = "(unknown)", bytes } of survey.authors) sums.set(author, (sums.get(author) ?? 0) + bytes);
     reach = reachOf(survey);
   }

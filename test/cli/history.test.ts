@@ -37,6 +37,16 @@ it("get, list, export, history and revert take a time without an archive", async
   expect((await client.get("p/a"))?.value).toBe("old");
 });
 
+it("the history shows the changed fields of long JSON, and says if it cannot compare", async () => {
+  const { client } = cluster;
+  const flags = (on: number[]) =>
+    Object.fromEntries(Array.from({ length: 400 }, (_, at) => [`flag${at}`, on.includes(at)]));
+  for (const on of [[], [3, 390]]) await client.json().put("r/json", flags(on));
+  expect(await run("history r/json --limit 1")).toMatch(/\+ +"flag3": true.*\+ +"flag390": true/s);
+  for (const line of "ab") await client.put("r/lines", `${line}\n`.repeat(5_000));
+  expect(await run("history r/lines --limit 1")).toContain("too different to compare");
+});
+
 it("the history keeps hostile, binary and long values off the terminal", async () => {
   const { client } = cluster;
   await client.put("q/\u001B[2J", "\u009B\nrevision 9");

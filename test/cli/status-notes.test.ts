@@ -56,7 +56,7 @@ const MOVE =
 const unchecked = (names: string): string =>
   `Not checked from here: the disks and security files of ${names}. To ask them, give --endpoint a URL for each member, or set SYNOD_KEY_DIR in place of SYNOD_CREDENTIALS.`;
 const update = (who: string): string =>
-  `The update is not complete: new kinds of requests are refused until ${who} the new release.`;
+  `New kinds of requests are refused until the state version rises. That needs the new release, without --hold-state-version, on ${who}.`;
 
 it.each<[string, Cluster, string[]]>([
   ["a healthy cluster", {}, []],
@@ -108,8 +108,17 @@ it.each<[string, Cluster, string[]]>([
     { a: { links: { b: { clockSkewMs: 90_000 } } }, b: { links: { a: { clockSkewMs: -90_000 } } } },
     ["a reports: The clock of b is 90 s ahead."],
   ],
-  ["an update that has not reached the first member", { b: NEWER, c: NEWER }, [update("a runs")]],
-  ["an older and a silent member", { a: { ...NEWER, links: { c: DOWN } }, c: null }, [update("b, c run")]],
+  ["an update that has not reached the first member", { b: NEWER, c: NEWER }, [update("a")]],
+  [
+    "an older and a silent member",
+    { a: { ...NEWER, links: { c: DOWN } }, c: null },
+    [update("b, and an answer from c")],
+  ],
+  [
+    "a new store with a member that has never answered",
+    { a: { ...NEWER, machine: "store", links: { c: DOWN } }, b: NEWER, c: null },
+    ["Writes get no time and no author until the state version rises. That needs an answer from c."],
+  ],
   ["a state version that is held back", { a: NEWER, b: NEWER, c: NEWER }, []],
   ["a finished update", { a: { ...NEWER, stateVersion: 2 }, b: { ...NEWER, ...EMPTY }, c: null }, [unchecked("c")]],
   [

@@ -62,7 +62,7 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     const older = await person.run(
       `synod kv history p/ --since 1h ${where} --service-account ${here().place.namespace}/default`,
     );
-    expect(older).toMatch(/in all 150 deleted.*created p\/100.*The archive added/s);
+    expect(older).toMatch(/in all 150 deleted.*created p\/100.*the archive gave \d/s);
     const refusal = await person.run(`synod status ${where} --service-account kube-public/default`, 1);
     expect(refusal).toMatch(/FORBIDDEN: serviceAccount:kube-public\/default.*--service-account NAMESPACE\/NAME/s);
     expect(await person.run(undo)).toMatch(/no longer has.*Chose revision.*Reverted 150 keys/s);

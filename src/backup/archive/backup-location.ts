@@ -8,7 +8,7 @@ import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
 import { CHOOSE_ONE, describeTimeline, endsSeen, leftOutBy, noRestorePoint } from "./choose-timeline.ts";
-import { choosePoint, type Point } from "./choose-point.ts";
+import { choosePoint, earlierEnds, type Point } from "./choose-point.ts";
 import { type Follower, readStored, replay } from "./replay.ts";
 import { reading } from "../files/local-files.ts";
 
@@ -67,6 +67,9 @@ export async function readArchive(
   for (const other of leftOutBy(catalog, timeline))
     narrator.warn(`This leaves out cluster ${await describeTimeline(catalog, other)}, which has no successor.`);
   for (const problem of [...problemsOf(timeline), ...unreadableIn(catalog)]) narrator.warn(problem);
+  if (follower !== undefined)
+    for (const end of earlierEnds(catalog, chosen, follower.sinceMs))
+      await replay(catalog, { ...end, follower }, narrator);
   return {
     ...(await replay(catalog, { ...chosen, follower }, narrator)),
     timeline: timeline.id,

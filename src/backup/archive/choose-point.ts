@@ -73,6 +73,21 @@ export async function choosePoint(catalog: Catalog, point: Point): Promise<Chose
   return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].timeline)?.rules };
 }
 
+/** The ends of the ranges before a point, oldest first, that reach to `sinceMs`. Those of ancestors count too. */
+export function earlierEnds(
+  catalog: Catalog,
+  { timeline: newest, lastSlot }: ChosenPoint,
+  sinceMs: number,
+): ChosenPoint[] {
+  const ends = [...lineageOf(catalog, newest)].flatMap(([timeline, last]) =>
+    timeline.ranges
+      .filter(({ start, end }) => start && start.revision <= last && end.latestMs >= sinceMs)
+      .filter(({ end }) => timeline !== newest || end.slot < lastSlot)
+      .map(({ end }) => ({ timeline, revision: Math.min(end.revision, last), leastSlot: 0, lastSlot: end.slot })),
+  );
+  return ends.sort((a, b) => a.revision - b.revision);
+}
+
 /** A timeline and its ancestors, each with the last revision that it had before its descendant began. */
 function lineageOf({ timelines }: Catalog, newest: Timeline): Map<Timeline, number> {
   const lineage = new Map([[newest, Infinity]]);

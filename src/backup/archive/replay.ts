@@ -16,7 +16,7 @@ const RECLAIM_STEPS = 1_024;
 /** How many full backups a restore tries as the starting point of its replay, newest first. */
 const MAX_BASES = 2;
 
-/** Follows a replay, which then starts at the last full backup before `sinceMs`, or else at the first. */
+/** Follows the replay of each range, which then starts at its last full backup before `sinceMs`, or else its first. */
 export interface Follower {
   readonly sinceMs: number;
   /** Called with the state of the full backup, and after each entry. */

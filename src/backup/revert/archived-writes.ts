@@ -15,29 +15,33 @@ export interface WritesRequest {
   readonly before: number;
 }
 
-/** `first` and `last` are the revisions that were searched. */
-export type ArchivedWrites = Writes & Readonly<Record<"first" | "last", number>>;
+/** `spans` are the revisions that were searched, oldest first. */
+export type ArchivedWrites = Writes & { readonly spans: readonly Span[] };
 
-/** Replays an archive from its last full backup before `sinceMs`, or else its first, and notes the writes to a prefix. */
+type Span = Record<"first" | "last", number>;
+
+/** Replays an archive from `sinceMs` on, also across gaps and restores, and notes the writes to a prefix. */
 export async function archivedWrites(
   location: string,
   request: WritesRequest,
   narrator: Narrator,
 ): Promise<ArchivedWrites> {
   const { cluster, prefix, limit, sinceMs, before } = request;
-  const [range, log] = [rangeOf(prefix), new WriteLog(limit)];
-  let [first, last] = [0, 0];
+  const [range, log, spans] = [rangeOf(prefix), new WriteLog(limit), [] as Span[]];
   const applied = (state: StoreState): void => {
-    first ||= Math.max(1, state.heldRevision);
-    for (const change of state.changes(Math.max(first, last + 1))) {
+    const span = spans.at(-1);
+    const [first, last] = [Math.max(state.heldRevision, (span?.last ?? 0) + 1), Math.min(state.revision, before - 1)];
+    for (const change of first > last ? [] : state.changes(first)) {
       const { key, revision, record, deletion } = change;
       const isRecent = ((record ?? deletion)?.timeMs ?? state.loggedAtMs) >= sinceMs;
-      if (isRecent && revision < before && includesKey(range, key) && !isOwnKey(key)) log.add(change);
+      if (isRecent && revision <= last && includesKey(range, key) && !isOwnKey(key)) log.add(change);
     }
-    last = state.revision;
-    // One entry can make changes and compact them.
-    state.history.holdFrom(last + 1);
+    // Hold the next changes, because one entry can make changes and compact them.
+    state.history.holdFrom(state.revision + 1);
+    if (first > last) return;
+    if (span?.last === first - 1) span.last = last;
+    else spans.push({ first, last });
   };
   applied((await readBackup(location, { cluster }, { ...narrator, say() {} }, { sinceMs, applied })).state);
-  return { ...log.finish(), first, last };
+  return { ...log.finish(), spans };
 }

@@ -22,7 +22,7 @@ export interface Selection {
 /** The writes from revision `first` on, or from a later one if that is compacted. The result says which. */
 export async function recentChanges(
   client: RawClient,
-  { range, limit, sinceMs }: Selection,
+  { range, limit }: Selection,
   first: number,
   report: Report,
 ): Promise<Writes & { readonly first: number }> {
@@ -31,8 +31,7 @@ export async function recentChanges(
     const log = new WriteLog(limit);
     try {
       for await (const changes of changesBetween(client, range, first, newest)) {
-        for (const change of changes)
-          if (((change.record ?? change.deletion)?.timeMs ?? sinceMs) >= sinceMs) log.add(change);
+        for (const change of changes) log.add(change);
         report(`${log.total} revisions`);
       }
       return { ...log.finish(), first };
@@ -44,13 +43,18 @@ export async function recentChanges(
   }
 }
 
-/** The last writes before revision `oldest`, as far as the versions that were current then still tell them. */
+/** The last writes before revision `before`, as far as the versions that were current at `oldest` still tell them. */
 export async function survivingWrites(
   client: RawClient,
   { range, limit, sinceMs }: Selection,
-  oldest: number,
+  { oldest, before }: Record<"oldest" | "before", number>,
 ): Promise<Writes> {
-  const filter = { minModRevision: 0, maxModRevision: oldest - 1, minCreateRevision: 0, maxCreateRevision: 0 };
+  const filter = {
+    minModRevision: 0,
+    maxModRevision: Math.max(1, before - 1),
+    minCreateRevision: 0,
+    maxCreateRevision: 0,
+  };
   const order = { by: "modRevision", descending: true } as const;
   const query = { ...range, type: "range", dataOnly: true, revision: oldest, limit, filter, order } as const;
   const log = new WriteLog(limit);

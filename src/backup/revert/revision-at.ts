@@ -30,6 +30,6 @@ export async function revisionAt(client: Pick<RawClient, "read">, range: KeyRang
 
 /** Says how far back the history goes. */
 export function reachOf({ oldest, firstMs }: Pick<HistorySurvey, "oldest" | "firstMs">): string {
-  const times = firstMs === undefined ? "has no times" : `its times at ${timeText(firstMs)}`;
-  return `It begins at revision ${oldest}, and ${times}.`;
+  const noTime = "no write in it has a time. If new ones get none, `synod status` says why";
+  return `It begins at revision ${oldest}, and ${firstMs === undefined ? noTime : `its first time is ${timeText(firstMs)}`}.`;
 }

@@ -1,11 +1,11 @@
 import { count, printable, showBytes } from "../../base/text/printable.ts";
 import { timeText } from "../../base/text/times.ts";
-import { diffRows, formatsOf, valueRows } from "../../base/text/value-lines.ts";
+import { diffRows, formatsOf, type Row, valueRows } from "../../base/text/value-lines.ts";
 import { byteStringOf } from "../../store/key.ts";
 import { type Change, type KeyRecord, NO_LEASE, type Stamp } from "../../store/records.ts";
 
 /** How much of a write is shown: its first keys, until they have this many bytes, and the first lines of each. */
-const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 20 };
+const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 12 };
 
 /** One revision, described for people. */
 export interface LoggedWrite {
@@ -104,16 +104,24 @@ function textOf({ revision, timeMs, author = "unknown", counts, changes }: Summa
 
 function linesOf({ effect, before, after }: ShownChange): string[] {
   const values = [before, after].filter((value) => value !== null);
-  if (values.some((value) => formatsOf(value)[0] === "hex"))
-    return [`(${values.map(({ length }) => length).join(" → ")} bytes, not text)`];
-  if (before === after) return before === null ? [] : ["(the same value)"];
-  const whole = (value: string | null, sign: string) =>
-    value === null ? [] : valueRows(value, "text").map(({ label, text }) => ({ label: label && sign, text }));
-  const rows = (before !== null && after !== null && diffRows(before, after, "text")) || [
-    ...whole(before, "-"),
-    ...whole(after, "+"),
-  ];
-  const lines = rows.slice(0, SHOWN.lines).map(({ label, text }) => `${label || " "} ${text}`);
-  if (rows.length > SHOWN.lines) lines.push(`(${count(rows.length - SHOWN.lines, "more line")})`);
-  return effect === "changed" && before === null ? ["(the value before is compacted)", ...lines] : lines;
+  const formats = values.map((value) => formatsOf(value)[0]);
+  if (formats.includes("hex")) return [`(${values.map(({ length }) => length).join(" → ")} bytes, not text)`];
+  if (before === null || after === null) {
+    const rows = valueRows(before ?? after ?? "", "text");
+    const lines = firstLines(rows.map((row) => ({ ...row, label: row.label && (after === null ? "-" : "+") })));
+    return effect === "changed" ? ["(the value before is compacted)", ...lines] : lines;
+  }
+  if (before === after) return ["(the same value)"];
+  const asJson = formats.includes("text") ? [] : diffRows(before, after, "json");
+  const rows = asJson?.length === 0 ? diffRows(before, after, "text") : asJson;
+  return rows === null ? [`(${before.length} → ${after.length} bytes, too different to compare)`] : firstLines(rows);
+}
+
+/** The first rows of each kind, so that many removed ones do not hide the added ones. */
+function firstLines(rows: readonly Row[]): string[] {
+  const shown = new Set(
+    [...Map.groupBy(rows, ({ kind }) => kind).values()].flatMap((all) => all.slice(0, SHOWN.lines)),
+  );
+  const lines = rows.filter((row) => shown.has(row)).map(({ label, text }) => `${label || " "} ${text}`);
+  return rows.length > shown.size ? [...lines, `(${count(rows.length - shown.size, "more line")})`] : lines;
 }

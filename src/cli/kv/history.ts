@@ -20,6 +20,7 @@ interface HistoryFlags extends EndpointFlags, Partial<KubernetesFlags> {
   /** In milliseconds since 1970. */
   readonly since?: number;
   readonly archive?: string;
+  readonly cluster?: string;
 }
 
 const SURVIVORS = "Of the writes before the history, only the versions that were current at its beginning remain:\n";
@@ -35,23 +36,28 @@ export async function history(prefix: string, flags: HistoryFlags, command: Comm
   const oldest = live.first > start ? live.first : (survey?.oldest ?? 1);
   const isWhole = oldest === 1 || (Boolean(survey?.lastEarlier) && live.first === start);
   const cluster = await clusterOf(client);
-  const request = { cluster, prefix, limit, sinceMs, before: oldest };
+  const request = { cluster: flags.cluster ?? cluster, prefix, limit, sinceMs, before: oldest };
   const archived = isWhole ? null : await fromArchive(request, survey === null ? { archive: flags.archive } : flags);
   const shown = selectWrites([...(archived?.shown ?? []), ...live.shown], limit);
   const total = live.total + (archived?.total ?? 0);
-  const room = isWhole || archived !== null ? 0 : Math.min(limit - total, MAX_RANGE_LIMIT);
-  const { shown: older = [] } = room > 0 ? await survivingWrites(client, { ...selection, limit: room }, oldest) : {};
+  const room = isWhole ? 0 : Math.min(limit - total, MAX_RANGE_LIMIT);
+  const reach = { oldest, before: archived?.spans[0]?.first ?? oldest };
+  const { shown: older = [] } = room > 0 ? await survivingWrites(client, { ...selection, limit: room }, reach) : {};
   const texts = (writes: readonly LoggedWrite[]): string[] => writes.map(({ text }) => text).toReversed();
   await writeOutput([...texts(shown), ...(older.length > 0 ? [SURVIVORS] : []), ...texts(older)].join("\n"));
 
+  const firstMs = live.first === start ? survey?.firstMs : undefined;
   const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", cluster);
+  const spans = archived?.spans.map(({ first, last }) => `${first} to ${last}`).join(", ");
   const notes = [
-    `Found ${count(total, "write")} to these keys in the history. ${reachOf({ oldest, firstMs: oldest === survey?.oldest ? survey.firstMs : undefined })}`,
-    archived && `The archive added revisions ${archived.first} to ${Math.min(archived.last, oldest - 1)}.`,
-    archived && archived.last + 1 < oldest && `Neither has revisions ${archived.last + 1} to ${oldest - 1}.`,
+    `Found ${count(total, "write")} to these keys in the history. ${reachOf({ oldest, firstMs })}`,
+    archived && `Of the revisions before it, the archive gave ${spans || "none"}.`,
     !isWhole && !archived && "Older writes are compacted. To see them, add --archive, or --since with --kubernetes.",
+    survey && survey.firstLater < survey.lastEarlier && "A leader's clock went back, so some times are before --since.",
+    sinceMs > 0 && firstMs === undefined && "--since leaves out no write whose time is unknown.",
     total > shown.length && "These are the latest and the largest. For more, raise --limit.",
     total > 0 && `To undo a write and all later ones, give its revision minus 1 as BEFORE: ${revert}`,
+    total > 0 && oldest > 1 && `A BEFORE below ${oldest} needs an archive.`,
   ];
   process.stderr.write(`\n${notes.filter(Boolean).join("\n")}\n`);
 }

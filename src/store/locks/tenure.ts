@@ -3,7 +3,7 @@ import type { Departure } from "../mvcc/past.ts";
 import type { Tenure } from "../queries.ts";
 import type { RangeItem } from "../records.ts";
 import type { Steps } from "../steps.ts";
-import { lockNameOf, pastDirectory, queueRange } from "./lock-keys.ts";
+import { lockNameOf, queueRange } from "./lock-keys.ts";
 import { limitOf } from "./recipe-names.ts";
 
 /**
@@ -36,15 +36,23 @@ function* departuresAhead(
   holders: readonly RangeItem[],
   revision: number,
 ): Steps<Departure[][]> {
-  const [range, ahead] = [queueRange(name), holders.map((): Departure[] => [])];
-  const from = (holders[0]?.createRevision ?? revision) + 1;
-  for (let start = from <= revision ? range.start : null; start !== null; yield) {
-    const { found, next } = store.past.departures({ ...range, start }, from, revision);
-    for (const departure of found.filter(({ key, lease }) => lockNameOf(key, lease) === name))
-      holders.forEach(({ createRevision: joined }, place) => {
-        if (departure.createRevision < joined && joined < departure.revision) ahead[place]?.push(departure);
-      });
-    start = next && pastDirectory(range, next);
-  }
+  const [joins, ahead] = [holders.map(({ createRevision }) => createRevision), holders.map((): Departure[] => [])];
+  const firstBehind = (created: number): number => {
+    let [low, high] = [0, joins.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((joins[middle] as number) > created) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  };
+  const wasBehind = (place: number, left: number): boolean => (joins[place] ?? Infinity) < left;
+  const matters = (created: number, left: number): boolean => wasBehind(firstBehind(created), left);
+  const search = { range: queueRange(name), from: joins[0] ?? revision, to: revision, matters };
+  yield* store.past.departures(search, (departure) => {
+    if (lockNameOf(departure.key, departure.lease) !== name) return;
+    for (let place = firstBehind(departure.createRevision); wasBehind(place, departure.revision); place++)
+      ahead[place]?.push(departure);
+  });
   return ahead;
 }

@@ -1,4 +1,5 @@
 import { includesKey, type KeyRange } from "../key-range.ts";
+import { partialSort } from "../partial-sort.ts";
 import type { Deletion, HistoryQuery, HistorySurvey } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
@@ -17,6 +18,14 @@ export interface Departure {
   readonly createRevision: number;
   readonly revision: number;
   readonly timeMs: number | undefined;
+}
+
+export interface DepartureSearch {
+  readonly range: KeyRange;
+  readonly from: number;
+  readonly to: number;
+  /** A quick test of the revisions at which a key was created and changed. */
+  matters(createRevision: number, revision: number): boolean;
 }
 
 /** Answers questions about the times and the authors in a store's history. It sees nothing that is compacted. */
@@ -58,7 +67,12 @@ export class Past {
         else firstLater = Math.min(firstLater, versions.revision(at));
       }
     }
-    const authors = [...bytes].sort(([, a], [, b]) => b - a).slice(0, MAX_AUTHORS);
+    const authors = yield* partialSort(
+      [...bytes],
+      MAX_AUTHORS,
+      (a, b) => b[1] - a[1],
+      () => 1,
+    );
     return {
       revision,
       oldest,
@@ -77,27 +91,32 @@ export class Past {
     return { revision: versions.revision(at), ...versions.stamp(at) };
   }
 
-  /** One step of a search for the departures from revision `from` to `to`, and the key at which it goes on. */
-  departures({ start, end }: KeyRange, from: number, to: number): { found: Departure[]; next: Uint8Array | null } {
+  /** Calls `found` for each departure within a range after revision `from`, up to `to`, that `matters`. */
+  *departures({ range, from, to, matters }: DepartureSearch, found: (departure: Departure) => void): Steps<void> {
     const versions = this.#versions;
-    const [cursor, found] = [new KeyCursor(this.#leased, start), [] as Departure[]];
-    const oldest = Math.max(from, this.#history.compactRevision);
-    let visits = 0;
-    for (let number = cursor.next(); number !== 0 && versions.compareKey(number, end, 0) < 0; number = cursor.next()) {
-      if (visits++ >= KEYS_PER_STEP.value) return { found, next: versions.keyOf(number) };
-      for (let at = versions.at(number, to); at !== 0 && versions.revision(at) >= oldest; at = versions.previous(at)) {
-        const before = versions.previous(at);
-        visits += 1;
-        if (!versions.isLeased(before) || versions.lease(before) === versions.lease(at)) continue;
-        found.push({
-          key: versions.key(at),
-          lease: versions.lease(before),
-          createRevision: versions.createRevision(before),
-          revision: versions.revision(at),
-          timeMs: versions.timeMs(at),
-        });
+    const most = 8 * KEYS_PER_STEP.value;
+    // A step can end within the versions of one key. The next then goes on with that key at revision `resumed`.
+    for (let [start, resumed] = [range.start as Uint8Array | null, to]; start !== null; yield) {
+      const [cursor, first] = [new KeyCursor(this.#leased, start), start];
+      const oldest = Math.max(from + 1, this.#history.compactRevision);
+      let visits = 0;
+      start = null;
+      for (let number = cursor.next(); number !== 0 && start === null; number = cursor.next()) {
+        if (versions.compareKey(number, range.end, 0) >= 0) return;
+        let at = versions.at(number, visits++ === 0 && versions.isKey(number, first) ? resumed : to);
+        for (; at !== 0 && versions.revision(at) >= oldest && visits++ <= most; at = versions.previous(at)) {
+          const [before, revision] = [versions.previous(at), versions.revision(at)];
+          if (!versions.isLeased(before) || !matters(versions.createRevision(before), revision)) continue;
+          const [key, lease, createRevision] = [
+            versions.key(at),
+            versions.lease(before),
+            versions.createRevision(before),
+          ];
+          if (lease !== versions.lease(at))
+            found({ key, lease, createRevision, revision, timeMs: versions.timeMs(at) });
+        }
+        if (visits > most + 1) [start, resumed] = [versions.keyOf(number), at === 0 ? 0 : versions.revision(at)];
       }
     }
-    return { found, next: null };
   }
 }

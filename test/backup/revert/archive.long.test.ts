@@ -1,4 +1,4 @@
-import { renameSync, rmSync } from "node:fs";
+import { cpSync, renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
 import { startCluster } from "../../../src/local/testing/index.ts";
 import { end, startArchiver, withArchiving } from "../archiver/archiving.ts";
@@ -52,6 +52,27 @@ it("lists the writes that the history has lost from the archive, each once", () 
     expect(await person.run("synod kv history p/")).toMatch(
       /\+ 4.*before the history.*anonymous.*created p\/kept.*add --archive/s,
     );
+  }));
+
+it("lists the writes on both sides of a gap in the archive, and names what it has searched", () =>
+  withArchiving({}, async (site) => {
+    const { client, archive } = site;
+    const first = site.start();
+    await client.put("p/a", "1");
+    await site.roundTrip();
+    await end(first);
+    // Keep the first range, and let a second archive begin later than it ends.
+    for (const value of "23") await client.compact((await client.put("p/a", value)).revision);
+    const second = startArchiver(`${archive}-2`, site.cluster.urls);
+    await second.says(/Saved/);
+    await end(second);
+    cpSync(`${archive}-2`, archive, { recursive: true, force: false });
+    await client.compact((await client.put("p/a", "4")).revision);
+    const output = await new Person({ SYNOD_ENDPOINT: site.cluster.urls.join() }).run(
+      `synod kv history p/ --archive ${archive}`,
+    );
+    expect(output.match(/(?<=\+ )\d/g)?.join("")).toBe("431");
+    expect(output).toMatch(/the archive gave 1 to \d+, \d+ to \d+\./);
   }));
 
 it("finds a time at which the archiver was down, although another archive worked", () =>

@@ -169,7 +169,9 @@ describe("the history", () => {
     expect([await find(machine, 15), await find(machine, 45)]).toEqual([3, 5]);
     await expect(find(machine, Date.now() + 60_000)).rejects.toThrow("in the future");
     machine.compact(6);
-    await expect(find(machine, 45)).rejects.toThrow("begins at revision 6, and its times at 1970-01-01T00:00:00.050Z");
+    await expect(find(machine, 45)).rejects.toThrow(
+      "begins at revision 6, and its first time is 1970-01-01T00:00:00.050Z",
+    );
   });
 
   it("tells who fills it within a range, and who deleted a key", () => {

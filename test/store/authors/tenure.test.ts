@@ -5,9 +5,10 @@ import type { ListedContender, LocksPage } from "../../../src/store/queries.ts";
 import { del, put, transaction } from "../helpers.ts";
 import { by, StampedMachine } from "./stamped.ts";
 
+const ALL = { type: "locks", prefix: new Uint8Array(), revision: 0, limit: 1_000, brief: false } as const;
+
 function contendersOf({ state }: StampedMachine, brief = false): readonly ListedContender[] {
-  return (state.answer({ type: "locks", prefix: new Uint8Array(), revision: 0, limit: 1_000, brief }) as LocksPage)
-    .contenders;
+  return (state.answer({ ...ALL, brief }) as LocksPage).contenders;
 }
 
 function join(machine: StampedMachine, name: string, id: number): void {
@@ -64,6 +65,17 @@ it("a turn is found behind thousands of earlier holders", () => {
   for (let id = 1; id <= 3_001; id++) join(machine.at(id), "job", id);
   for (let id = 1; id <= 3_000; id++) machine.at(10_000 + id).revoke(BigInt(id));
   expect(contendersOf(machine)).toMatchObject([{ joinedMs: 3_001, heldSinceMs: 13_000 }]);
+});
+
+it("a key that has come and gone many times is searched in steps", () => {
+  const [machine, name] = [new StampedMachine().upgrade(), partName("pool", "limit", 2)];
+  for (const id of [1, 2, 3]) join(machine.at(id), name, id);
+  for (let turn = 0; turn < 20_000; turn++) {
+    machine.at(10 + turn).apply(del(`${name}/2`));
+    machine.run({ then: [{ put: `${name}/2`, value: "", lease: 2n }] });
+  }
+  expect([...machine.state.answerInSteps(ALL)].length).toBeGreaterThan(20);
+  expect(contendersOf(machine).map(({ heldSinceMs }) => heldSinceMs)).toEqual([1, 10, undefined]);
 });
 
 it("a lock from before the upgrade has no guessed times, and its next turn has one", () => {
