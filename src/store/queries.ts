@@ -14,7 +14,7 @@ export type Query =
   | { readonly type: "ttls"; readonly keys: readonly Uint8Array[] }
   /** The bytes under a prefix, as quotas count them. */
   | { readonly type: "size"; readonly prefix: Uint8Array }
-  /** Who deleted a key that does not exist at `revision`. 0 means now. */
+  /** The deletion of a key that does not exist at `revision`. 0 means now. */
   | { readonly type: "deletion"; readonly key: Uint8Array; readonly revision: number }
   | HistoryQuery
   | LocksQuery;

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { Person } from "../backup/revert/person.ts";
-import { kv } from "./run-synod.ts";
+import { kv, runSynod } from "./run-synod.ts";
 
 let cluster: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {
@@ -35,6 +35,39 @@ it("get, list, export, history and revert take a time without an archive", async
   expect((await run("history p/ --since 1h")).match(/^revision/gm)).toHaveLength(2);
   await new Person({ SYNOD_ENDPOINT: endpoints.join() }).run(`synod kv revert p/ --yes --time ${time}`);
   expect((await client.get("p/a"))?.value).toBe("old");
+});
+
+it("both watches show who deleted a key", async () => {
+  const { client, endpoints } = cluster;
+  await client.put("w/a", "");
+  const { revision } = await client.delete("w/a");
+  const person = new Person({ SYNOD_ENDPOINT: endpoints.join() });
+  const stamp = /"type":"delete","key":"w\/a","timeMs":\d{13},"author":"anonymous"/;
+  for (const [line, expected] of [
+    [`synod watch w/ --from ${revision}`, /delete +w\/a +by anonymous +at 20\S+Z\n/],
+    [`synod watch w/ --from ${revision} --json`, stamp],
+  ] as const)
+    await person.start(line).says(expected);
+  const { body } = await fetch(`${endpoints[0]}/v1/watch?prefix=w/&from=${revision}`);
+  let text = "";
+  for await (const part of body ?? []) if ((text += Buffer.from(part)).includes("delete")) break;
+  expect(text).toMatch(stamp);
+});
+
+it("both lists of locks show since when each contender holds or waits", async () => {
+  const { client, endpoints } = cluster;
+  for (const id of "ab")
+    await client.put(`job/${id}`, "", { lease: (await client.grantLease({ id, ttlMs: 600_000 })).id });
+  const table = async () => String((await runSynod(endpoints.join(), ["locks"])).output);
+  expect(await table()).toMatch(/holds +20\S+Z \(.* ago\) +anonymous.*\n.*waits +20\S+Z \(.* ago\) +anonymous/);
+  await client.compact((await client.put("later", "")).revision);
+  expect(await table()).toMatch(/holds .* ago or earlier, joined .* ago/);
+  const { locks } = (await (await fetch(`${endpoints[0]}/v1/locks`)).json()) as { locks: Record<string, object[]>[] };
+  const joined = { author: "anonymous", joinedMs: expect.any(Number) };
+  expect(locks).toMatchObject([
+    { holders: [{ ...joined, heldSinceMs: expect.any(Number), orEarlier: true }], waiters: [joined] },
+  ]);
+  expect(locks[0]?.["waiters"]?.[0]).not.toHaveProperty("heldSinceMs");
 });
 
 it("the history shows the changed fields of long JSON, and says if it cannot compare", async () => {

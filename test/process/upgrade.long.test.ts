@@ -113,7 +113,9 @@ it("a rolling update refuses the new command until every member knows it, and fr
 
     await cluster.members.stopAll();
     for (const name of NAMES)
-      await expect(cluster.start([name], THIS)).rejects.toThrow(/SYNOD_ERR_VERSION.*has state version 2/s);
+      await expect(cluster.start([name], THIS)).rejects.toThrow(
+        new RegExp(`SYNOD_ERR_VERSION.*has state version ${NEXT_VERSION}`, "s"),
+      );
     await cluster.start(NAMES, NEXT);
     await cluster.untilServing();
     const values = await Promise.all(["before", "next/key"].map((key) => get(cluster.url("n1"), key)));

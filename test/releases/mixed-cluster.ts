@@ -10,6 +10,12 @@ import { Program } from "../harness/program.ts";
 import { ca, secret, SecureCluster, TLS_PEM } from "../security/access/secure-cluster.ts";
 import type { Build } from "./builds.ts";
 
+/** The access rules for the token that `client` and `command` send. */
+export const RULES = [
+  { token: "all", may: "write" },
+  { token: "all", may: "backup" },
+] as const;
+
 /**
  * The members `NAMES` on loopback, each of which can run any build. They keep their ports, share one key directory, and
  * end with the test.

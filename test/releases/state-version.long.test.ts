@@ -8,12 +8,7 @@ import { holdLock } from "../harness/hold-lock.ts";
 import { STEP_TIMEOUT_MS } from "../harness/process/cluster.ts";
 import { INSTALL_MS } from "../support/private-clone.ts";
 import { type Build, buildRelease, THIS_BUILD } from "./builds.ts";
-import { MixedCluster } from "./mixed-cluster.ts";
-
-const RULES = [
-  { token: "all", may: "write" },
-  { token: "all", may: "backup" },
-] as const;
+import { MixedCluster, RULES } from "./mixed-cluster.ts";
 
 let previous: Build;
 beforeAll(async () => {

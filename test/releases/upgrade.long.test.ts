@@ -12,13 +12,9 @@ import { STEP_TIMEOUT_MS, until } from "../harness/process/cluster.ts";
 import { KEY } from "../security/access/secure-cluster.ts";
 import { INSTALL_MS } from "../support/private-clone.ts";
 import { type Build, buildRelease, THIS_BUILD } from "./builds.ts";
-import { MixedCluster } from "./mixed-cluster.ts";
+import { MixedCluster, RULES } from "./mixed-cluster.ts";
 
 const WRITERS = 4;
-const RULES = [
-  { token: "all", may: "write" },
-  { token: "all", may: "backup" },
-] as const;
 
 let previous: Build;
 beforeAll(async () => {

@@ -12,7 +12,7 @@ import { WriteLog, type Writes } from "./write-log.ts";
  */
 const SILENCE_MS = 30_000;
 
-/** Which writes `synod kv history` lists. One without a time is listed unless it is known to be too old. */
+/** Which writes `synod kv history` lists. */
 export interface Selection {
   readonly range: KeyRange;
   readonly limit: number;

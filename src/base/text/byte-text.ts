@@ -1,4 +1,4 @@
-// Keys and values arrive as byte strings, with one character for each byte. Anybody with write access chooses them.
+// Keys and values come as byte strings, with one character for each byte. Anybody with write access chooses them.
 
 /** Characters that are invisible, look like a space, or change the direction of other text. */
 const HIDDEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;

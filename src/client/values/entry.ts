@@ -17,7 +17,7 @@ export interface Entry<Value = string> {
   readonly lease: string | null;
   /** When the last write happened, in milliseconds since 1970 by the leader's clock. Undefined if unknown. */
   readonly timeMs?: number | undefined;
-  /** Who made the last write, such as `token:deploy` or `anonymous`. Undefined if unknown. */
+  /** The author of the last write, such as `token:deploy` or `anonymous`. Undefined if unknown. */
   readonly author?: string | undefined;
 }
 

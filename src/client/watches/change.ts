@@ -11,7 +11,7 @@ export type Change<Value = string> = {
   readonly previous: Entry<Value> | null;
   /** When the change happened, in milliseconds since 1970 by the leader's clock. Undefined if unknown. */
   readonly timeMs?: number | undefined;
-  /** Who made the change. It is `expiry` if a lease or a TTL ran out. Undefined if unknown. */
+  /** The author of the change. It is `expiry` if a lease or a TTL ran out. Undefined if unknown. */
   readonly author?: string | undefined;
 } & (
   | ({ readonly type: "put" } & Entry<Value>)

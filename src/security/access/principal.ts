@@ -30,7 +30,7 @@ export function nameOf(principal: Principal): string {
   return "name" in principal ? `${principal.kind}:${principal.name}` : principal.kind;
 }
 
-/** Whom a rule is for, in the form of `nameOf`. A `*` stands for every ServiceAccount of a namespace. */
+/** The principals of a rule, in the form of `nameOf`. A `*` stands for every ServiceAccount of a namespace. */
 export function subjectOf(rule: AccessRule): string {
   if ("token" in rule) return `token:${rule.token}`;
   if ("commonName" in rule) return `commonName:${rule.commonName}`;

@@ -11,8 +11,8 @@ import { NO_LEASE } from "../../store/records.ts";
 import type { Operation } from "../../store/transactions/transaction.ts";
 
 /**
- * How far keys on a granted lease, such as registrations, may go above `maxBytes`. Locks and scheduled jobs get twice
- * as much, so that data on a granted lease cannot use up their share.
+ * The bytes by which keys on a granted lease, such as registrations, may go above `maxBytes`. Locks and scheduled jobs
+ * get twice as much, so that data on a granted lease cannot use up their share.
  */
 export const RESERVE_BYTES = 1024 * 1024;
 

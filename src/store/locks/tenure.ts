@@ -37,6 +37,7 @@ function* departuresAhead(
   revision: number,
 ): Steps<Departure[][]> {
   const [joins, ahead] = [holders.map(({ createRevision }) => createRevision), holders.map((): Departure[] => [])];
+  /** The place of the first holder that joined after this revision. */
   const firstBehind = (created: number): number => {
     let [low, high] = [0, joins.length];
     while (low < high) {

@@ -28,6 +28,8 @@ export interface DepartureSearch {
   matters(createRevision: number, revision: number): boolean;
 }
 
+type Place = Pick<Departure, "key" | "revision">;
+
 /** Answers questions about the times and the authors in a store's history. It sees nothing that is compacted. */
 export class Past {
   readonly #versions: Versions;
@@ -92,31 +94,36 @@ export class Past {
   }
 
   /** Calls `found` for each departure within a range after revision `from`, up to `to`, that `matters`. */
-  *departures({ range, from, to, matters }: DepartureSearch, found: (departure: Departure) => void): Steps<void> {
+  *departures(search: DepartureSearch, found: (departure: Departure) => void): Steps<void> {
+    let place: Place | null = { key: search.range.start, revision: search.to };
+    while ((place = this.#visitFrom(place, search, found)) !== null) yield;
+  }
+
+  /** One step of `departures`. Returns where the next begins, which can be within the versions of one key. */
+  #visitFrom(
+    place: Place,
+    { range, from, to, matters }: DepartureSearch,
+    found: (departure: Departure) => void,
+  ): Place | null {
     const versions = this.#versions;
-    const most = 8 * KEYS_PER_STEP.value;
-    // A step can end within the versions of one key. The next then goes on with that key at revision `resumed`.
-    for (let [start, resumed] = [range.start as Uint8Array | null, to]; start !== null; yield) {
-      const [cursor, first] = [new KeyCursor(this.#leased, start), start];
-      const oldest = Math.max(from + 1, this.#history.compactRevision);
-      let visits = 0;
-      start = null;
-      for (let number = cursor.next(); number !== 0 && start === null; number = cursor.next()) {
-        if (versions.compareKey(number, range.end, 0) >= 0) return;
-        let at = versions.at(number, visits++ === 0 && versions.isKey(number, first) ? resumed : to);
-        for (; at !== 0 && versions.revision(at) >= oldest && visits++ <= most; at = versions.previous(at)) {
-          const [before, revision] = [versions.previous(at), versions.revision(at)];
-          if (!versions.isLeased(before) || !matters(versions.createRevision(before), revision)) continue;
-          const [key, lease, createRevision] = [
-            versions.key(at),
-            versions.lease(before),
-            versions.createRevision(before),
-          ];
-          if (lease !== versions.lease(at))
-            found({ key, lease, createRevision, revision, timeMs: versions.timeMs(at) });
-        }
-        if (visits > most + 1) [start, resumed] = [versions.keyOf(number), at === 0 ? 0 : versions.revision(at)];
+    const cursor = new KeyCursor(this.#leased, place.key);
+    const oldest = Math.max(from + 1, this.#history.compactRevision);
+    let visitsLeft = 8 * KEYS_PER_STEP.value;
+    for (
+      let number = cursor.next();
+      number !== 0 && versions.compareKey(number, range.end, 0) < 0;
+      number = cursor.next()
+    ) {
+      if (visitsLeft-- <= 0) return { key: versions.keyOf(number), revision: to };
+      const newest = versions.at(number, versions.isKey(number, place.key) ? place.revision : to);
+      for (let at = newest; at !== 0 && versions.revision(at) >= oldest; at = versions.previous(at)) {
+        const [before, revision] = [versions.previous(at), versions.revision(at)];
+        if (visitsLeft-- <= 0) return { key: versions.key(at), revision };
+        if (!versions.isLeased(before) || !matters(versions.createRevision(before), revision)) continue;
+        const { key, lease, createRevision } = versions.item(before, false);
+        if (lease !== versions.lease(at)) found({ key, lease, createRevision, revision, timeMs: versions.timeMs(at) });
       }
     }
+    return null;
   }
 }

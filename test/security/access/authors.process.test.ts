@@ -87,9 +87,8 @@ describe("in a secured cluster", () => {
 
     const lock = await holdLock(team, "team/lock");
     await expect(lock.client.put("team/more", "")).rejects.toThrow(full);
-    const both = JSON.stringify({
-      then: ["x.last-tick~synod", "more"].map((key) => ({ put: `team/${key}`, value: "" })),
-    });
+    const [tick, more] = ["x.last-tick~synod", "more"].map((key) => [{ put: `team/${key}`, value: "" }]);
+    const both = JSON.stringify({ if: [{ key: "team/none", exists: true }], then: tick, else: more });
     expect(await cluster.call(secret("nobody"), "POST /v1/transactions", { body: Buffer.from(both) })).toContain(
       "SYNOD_ERR_QUOTA",
     );
@@ -114,6 +113,7 @@ describe("in a secured cluster", () => {
     expect(all).toContain("The load on a, b, c:");
     const own = await run("nobody", "usage");
     expect(own).toMatch(/team\/ +token:nobody/);
+    expect(await run("nobody", "usage team/sub/")).toMatch(/team\/ +token:nobody/);
     expect(own).not.toMatch(/jobs|The load on|SYNOD_ERR/);
 
     await cluster.members.stop("c");

@@ -78,6 +78,15 @@ it("a key that has come and gone many times is searched in steps", () => {
   expect(contendersOf(machine).map(({ heldSinceMs }) => heldSinceMs)).toEqual([1, 10, undefined]);
 });
 
+it("neither a lock in its directory nor a compaction at its own join changes a holder's turn", () => {
+  const machine = new StampedMachine().upgrade();
+  join(machine.at(1), "job/a", 1);
+  join(machine.at(2), "job", 2);
+  machine.compact();
+  machine.at(3).revoke(1n);
+  expect(contendersOf(machine).map(({ heldSinceMs, orEarlier }) => [heldSinceMs, orEarlier])).toEqual([[2, undefined]]);
+});
+
 it("a lock from before the upgrade has no guessed times, and its next turn has one", () => {
   const machine = new StampedMachine().at(1);
   for (const id of [1n, 2n]) {

@@ -19,7 +19,7 @@ const revision = about("The revision of the store.", integer);
 const KEY = { key: text, keyBase64: about("Takes the place of a `key` that is not UTF-8.", base64) };
 export const STAMP = {
   timeMs: about("When it was written, in milliseconds since 1970 by the leader's clock. Absent if unknown.", integer),
-  author: about("Who wrote it, such as `token:deploy`, `anonymous` or `expiry`. Absent if unknown.", text),
+  author: about("The writer, such as `token:deploy`, `anonymous` or `expiry`. Absent if unknown.", text),
 };
 const COUNTERS = { createRevision: integer, modRevision: integer, version: integer };
 const RECORD = { value: base64, ...COUNTERS, lease: readLeaseId, ...STAMP };

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { VersionUpgrade } from "../../../../src/engine/member/admin/version-upgrade.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import { MemberStatus } from "../../../../src/engine/member/status.ts";
-import { tooNewError } from "../../../../src/engine/member/writes/write-admission.ts";
+import { tooNewError, type WriteAdmission } from "../../../../src/engine/member/writes/write-admission.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../../src/store/commands.ts";
@@ -37,7 +37,8 @@ class Leader {
     others: this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
     peers: { versionOf: (peer) => this.understood.get(peer) ?? null, send: (...sent) => this.sent.push(sent) > 0 },
     machine: STORE,
-    state: { version: this.stateVersion },
+    state: { version: this.stateVersion, logTimeMs: 60_000 },
+    clock: { nowMs: () => 0 },
     parts: {
       observer: { warning: (_, error) => this.warnings.push(error) },
       storage: {
@@ -49,16 +50,15 @@ class Leader {
       },
     },
   }));
-  readonly upgrade = new VersionUpgrade(
-    this.context,
-    fake(() => ({
-      submitAsLeader: (bytes, done) => {
-        const command = decodeCommand(bytes);
-        if (command.type === "upgradeStateVersion") this.proposed.push(command.version);
-        this.endProposal = done as () => void;
-      },
-    })),
-  );
+  readonly writes = {
+    expectsUpgrade: () => false,
+    submitAsLeader: (bytes, done) => {
+      const command = decodeCommand(bytes);
+      if (command.type === "upgradeStateVersion") this.proposed.push(command.version);
+      this.endProposal = done as () => void;
+    },
+  } as WriteAdmission;
+  readonly upgrade = new VersionUpgrade(this.context, this.writes);
 
   /** One step, and the writes to the directory that it starts. */
   async advance(): Promise<void> {
@@ -90,6 +90,15 @@ describe("the leader", () => {
     prepare(leader);
     await leader.advance();
     expect([leader.sent, leader.directoryVersion, leader.proposed]).toEqual([[], 1, []]);
+  });
+
+  it("lets writes wait for the upgrade only if no member prevents it", () => {
+    const leader = new Leader();
+    expect(leader.writes.expectsUpgrade()).toBe(true);
+    leader.understood.set(C, 1);
+    expect(leader.writes.expectsUpgrade()).toBe(false);
+    leader.understood.delete(C);
+    expect(leader.writes.expectsUpgrade()).toBe(false);
   });
 
   it("asks a member again when it comes back, perhaps with another directory", async () => {
