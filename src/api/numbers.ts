@@ -3,6 +3,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { described, integer, integerFrom, matching } from "../base/input/checks.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import type { LeaseId } from "./types.ts";
+import { MAX_HOLDERS } from "../store/locks/recipe-names.ts";
 
 export { MAX_VALUE_BYTES } from "../store/limits.ts";
 
@@ -12,7 +13,7 @@ export const leaseId = matching<LeaseId>(
 );
 
 /** How many may hold a semaphore at once. It is bounded because a call that does not wait reads that many keys. */
-export const holderLimit = integerFrom(1, 1_000);
+export const holderLimit = integerFrom(1, MAX_HOLDERS);
 
 /** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
 export const ttl = described({ type: "integer", minimum: MIN_TTL_MS, maximum: MAX_TTL_MS }, (value, path) => {

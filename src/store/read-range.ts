@@ -2,13 +2,20 @@ import { LIMITS } from "../base/limits.ts";
 import { partialSort } from "./partial-sort.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import { keptBy } from "./own-keys.ts";
-import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
+import {
+  payloadOf,
+  type RangeItem,
+  type RangeOrder,
+  type RangeQuery,
+  type RangeResult,
+  type RevisionFilter,
+} from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
 import type { KeyStore, PageQuery } from "./mvcc/key-store.ts";
 
 /**
- * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is
- * returned, whatever its size.
+ * The size limit of one response, in bytes of keys, values and authors. The rest follows on another page. At least one
+ * item is returned, whatever its size.
  */
 export const MAX_ANSWER_BYTES = LIMITS.answerBytes.value;
 
@@ -115,8 +122,8 @@ export function* best(items: readonly RangeItem[], order: RangeOrder, limit: num
 export function cut(items: readonly RangeItem[], limit: number, maxBytes: number): readonly RangeItem[] {
   let bytes = 0;
   let length = 0;
-  for (const { key, value } of items) {
-    bytes += ITEM_BYTES + key.length + value.length;
+  for (const item of items) {
+    bytes += ITEM_BYTES + item.key.length + payloadOf(item);
     if (length === limit || (bytes > maxBytes && (length > 0 || maxBytes <= 0))) break;
     length += 1;
   }
@@ -129,8 +136,8 @@ export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult):
 }
 
 /** The size of the items, as `MAX_ANSWER_BYTES` counts it. */
-export function sizeOf(items: readonly Pick<RangeItem, "key" | "value">[]): number {
-  return items.reduce((bytes, { key, value }) => bytes + ITEM_BYTES + key.length + value.length, 0);
+export function sizeOf(items: readonly Pick<RangeItem, "key" | "value" | "author">[]): number {
+  return items.reduce((bytes, item) => bytes + ITEM_BYTES + item.key.length + payloadOf(item), 0);
 }
 
 function passes({ modRevision, createRevision }: RangeItem, filter: RevisionFilter): boolean {

@@ -29,6 +29,11 @@ export interface KeyRecord extends Stamp {
   readonly lease: LeaseId;
 }
 
+/** The size of those parts of a record or a deletion that can be long. Limits on messages count it. */
+export function payloadOf(version: Partial<Pick<KeyRecord, "value" | "author">> | null | undefined): number {
+  return (version?.value?.length ?? 0) + (version?.author?.length ?? 0);
+}
+
 export interface RangeItem extends KeyRecord {
   readonly key: Uint8Array;
 }

@@ -1,7 +1,7 @@
 import { lstatSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
 import { BackupDirectory } from "../files/backup-directory.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
@@ -69,7 +69,10 @@ export async function readArchive(
   for (const problem of [...problemsOf(timeline), ...unreadableIn(catalog)]) narrator.warn(problem);
   if (follower !== undefined)
     for (const end of earlierEnds(catalog, chosen, follower.sinceMs))
-      await replay(catalog, { ...end, follower }, narrator);
+      await replay(catalog, { ...end, follower }, narrator).catch((error: unknown) => {
+        if (!hasCode(error, "SYNOD_ERR_BAD_BACKUP")) throw error;
+        narrator.warn(error.message);
+      });
   return {
     ...(await replay(catalog, { ...chosen, follower }, narrator)),
     timeline: timeline.id,

@@ -57,7 +57,7 @@ export async function survivingWrites(
   };
   const order = { by: "modRevision", descending: true } as const;
   const query = { ...range, type: "range", dataOnly: true, revision: oldest, limit, filter, order } as const;
-  const log = new WriteLog(limit);
+  const log = new WriteLog(limit, true);
   try {
     for (const record of (await client.read(query, {})).items.toReversed())
       if ((record.timeMs ?? sinceMs) >= sinceMs)

@@ -49,10 +49,13 @@ export function selectWrites<T extends Pick<LoggedWrite, "harm">>(all: readonly 
 export class WriteLog {
   total = 0;
   readonly #limit: number;
+  readonly #isPartial: boolean;
   #kept: Summary[] = [];
 
-  constructor(limit: number) {
+  /** With `isPartial`, it gets only some changes of each revision. */
+  constructor(limit: number, isPartial = false) {
     this.#limit = limit;
+    this.#isPartial = isPartial;
   }
 
   /** Copies what it keeps. */
@@ -80,20 +83,21 @@ export class WriteLog {
     const described = (write: Summary): LoggedWrite => ({
       revision: write.revision,
       harm: write.harm,
-      text: textOf(write),
+      text: textOf(write, this.#isPartial),
     });
     return { total: this.total, shown: selectWrites(this.#kept, this.#limit).map(described) };
   }
 }
 
-function textOf({ revision, timeMs, author = "unknown", counts, changes }: Summary): string {
+function textOf({ revision, timeMs, author = "unknown", counts, changes }: Summary, isPartial: boolean): string {
   const all = counts.deleted + counts.changed + counts.created;
   const sums = Object.entries(counts).flatMap(([effect, keys]) => (keys === 0 ? [] : `${keys} ${effect}`));
   const body = changes.flatMap((change) => [
     `${change.effect} ${change.key}`,
     ...linesOf(change).map((line) => `  ${line}`),
   ]);
-  if (all > changes.length) body.push(`and ${count(all - changes.length, "more key")}; in all ${sums.join(", ")}`);
+  const more = count(all - changes.length, "more key");
+  if (all > changes.length) body.push(isPartial ? `and at least ${more}` : `and ${more}; in all ${sums.join(", ")}`);
   const head = [
     `revision ${revision}`,
     `Author: ${author}`,

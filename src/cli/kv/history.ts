@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { unlessUpdating } from "../../api/refusal.ts";
+import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
 import type { ArchivedWrites, WritesRequest } from "../../backup/revert/archived-writes.ts";
 import { recentChanges, survivingWrites } from "../../backup/revert/recent-changes.ts";
@@ -31,35 +32,53 @@ export async function history(prefix: string, flags: HistoryFlags, command: Comm
   await using client = connectRaw(flags.endpoint);
   const query = { type: "history", ...selection.range, timeMs: Math.max(0, sinceMs - 1) } as const;
   const survey = await client.read(query, {}).catch(unlessUpdating);
+  const cluster = await clusterOf(client);
+  const request = { cluster: flags.cluster ?? cluster, prefix, limit, sinceMs, before: Number.MAX_SAFE_INTEGER };
+  if (!request.cluster.startsWith(cluster)) return showOtherCluster(request, flags);
   const start = survey?.lastEarlier ? survey.firstLater : (survey?.oldest ?? 1);
   const live = await withProgress("reading the history", (report) => recentChanges(client, selection, start, report));
   const oldest = live.first > start ? live.first : (survey?.oldest ?? 1);
   const isWhole = oldest === 1 || (Boolean(survey?.lastEarlier) && live.first === start);
-  const cluster = await clusterOf(client);
-  const request = { cluster: flags.cluster ?? cluster, prefix, limit, sinceMs, before: oldest };
-  const archived = isWhole ? null : await fromArchive(request, survey === null ? { archive: flags.archive } : flags);
+  const archived = isWhole
+    ? null
+    : await fromArchive({ ...request, before: oldest }, survey === null ? { archive: flags.archive } : flags);
   const shown = selectWrites([...(archived?.shown ?? []), ...live.shown], limit);
   const total = live.total + (archived?.total ?? 0);
   const room = isWhole ? 0 : Math.min(limit - total, MAX_RANGE_LIMIT);
   const reach = { oldest, before: archived?.spans[0]?.first ?? oldest };
   const { shown: older = [] } = room > 0 ? await survivingWrites(client, { ...selection, limit: room }, reach) : {};
-  const texts = (writes: readonly LoggedWrite[]): string[] => writes.map(({ text }) => text).toReversed();
   await writeOutput([...texts(shown), ...(older.length > 0 ? [SURVIVORS] : []), ...texts(older)].join("\n"));
 
   const firstMs = live.first === start ? survey?.firstMs : undefined;
   const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", cluster);
-  const spans = archived?.spans.map(({ first, last }) => `${first} to ${last}`).join(", ");
   const notes = [
     `Found ${count(total, "write")} to these keys in the history. ${reachOf({ oldest, firstMs })}`,
-    archived && `Of the revisions before it, the archive gave ${spans || "none"}.`,
+    archived && `Of the revisions before it, the archive gave ${spansOf(archived)}.`,
     !isWhole && !archived && "Older writes are compacted. To see them, add --archive, or --since with --kubernetes.",
     survey && survey.firstLater < survey.lastEarlier && "A leader's clock went back, so some times are before --since.",
-    sinceMs > 0 && firstMs === undefined && "--since leaves out no write whose time is unknown.",
+    sinceMs > 0 && !survey?.lastEarlier && "A write whose time is unknown may be older than --since.",
     total > shown.length && "These are the latest and the largest. For more, raise --limit.",
     total > 0 && `To undo a write and all later ones, give its revision minus 1 as BEFORE: ${revert}`,
     total > 0 && oldest > 1 && `A BEFORE below ${oldest} needs an archive.`,
   ];
   process.stderr.write(`\n${notes.filter(Boolean).join("\n")}\n`);
+}
+
+/** The history at the endpoint says nothing about another cluster, so only the archive counts. */
+async function showOtherCluster(request: WritesRequest, flags: HistoryFlags): Promise<void> {
+  const archived = await fromArchive(request, { since: 0, ...flags });
+  if (archived === null) throw badRequest("--cluster needs --archive or --kubernetes.");
+  await writeOutput(texts(archived.shown).join("\n"));
+  process.stderr.write(`\nFound ${count(archived.total, "write")} to these keys in revisions ${spansOf(archived)}.\n`);
+}
+
+/** The newest comes first. */
+function texts(writes: readonly LoggedWrite[]): string[] {
+  return writes.map(({ text }) => text).toReversed();
+}
+
+function spansOf({ spans }: ArchivedWrites): string {
+  return spans.map(({ first, last }) => `${first} to ${last}`).join(", ") || "none";
 }
 
 /** Null if no archive was named. That of a cluster on Kubernetes takes a job, so it is read only for --since. */

@@ -31,9 +31,10 @@ export function putsOf(command: Command | Operation): Put[] {
 
 /** The bytes by which a command with these puts may exceed `maxBytes`. One put of data takes the reserve away. */
 export function reserveFor(puts: readonly Put[]): number {
-  const shares = ({ key, lease }: Put): number => {
-    const granted = lease ?? NO_LEASE;
-    return isOwnKey(key) || lockNameOf(key, granted) !== null ? 2 : granted === NO_LEASE ? 0 : 1;
+  const shares = ({ key, lease = NO_LEASE }: Put): number => {
+    // A put with the lease null keeps the key's lease, which only the state knows.
+    if (isOwnKey(key) || lockNameOf(key, lease ?? undefined) !== null) return 2;
+    return lease === null || lease === NO_LEASE ? 0 : 1;
   };
   return RESERVE_BYTES * puts.reduce((least, put) => Math.min(least, shares(put)), puts.length === 0 ? 0 : 2);
 }

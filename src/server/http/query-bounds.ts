@@ -1,6 +1,7 @@
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { includesKey, isOneKey, keysWithPrefix, oneKey } from "../../store/key-range.ts";
+import { payloadOf } from "../../store/records.ts";
 import { checkRange } from "../../store/transactions/check.ts";
 import type { Query, QueryResult } from "../../api/service.ts";
 
@@ -29,7 +30,7 @@ export const ITEM_OBJECT_BYTES = 256;
 export function answerBytes(result: QueryResult): number {
   if (result.type === "range" || result.type === "locks") {
     const items = result.type === "range" ? result.items : result.contenders;
-    return items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
+    return items.reduce((sum, item) => sum + item.key.length + payloadOf(item) + ITEM_BYTES, ITEM_BYTES);
   }
   if (result.type === "lease") return result.keys.reduce((sum, key) => sum + key.length, ITEM_BYTES);
   return (1 + listIn(result).length) * ITEM_BYTES;

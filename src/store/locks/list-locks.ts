@@ -46,7 +46,7 @@ export function* listLocks({ store, leases }: Keyspace, query: LocksQuery, logTi
         const { key, lease, author, createRevision: token } = first[place] as RangeItem;
         // The record is missing only after a compaction, which fails the whole query.
         const value = store.get(key, revision)?.value.subarray(0, valueBytes) ?? new Uint8Array();
-        bytes += sizeOf([{ key, value }]);
+        bytes += sizeOf([{ key, value, author }]);
         if (contenders.length === limit || (bytes > MAX_ANSWER_BYTES && contenders.length > 0))
           return earlier > 0
             ? { ...endAt(firstKey), contenders: contenders.slice(0, earlier) }

@@ -43,10 +43,13 @@ export function partOf(lockName: string | null): RecipePart | null {
   return { name, kind: kind as PartKind, id: id.replaceAll(/%25|%2F/g, decodeURIComponent) };
 }
 
-/** How many contenders may hold a lock at once. */
+export const MAX_HOLDERS = 1_000;
+
+/** How many contenders may hold a lock at once. Anybody can write a name, so an impossible limit counts as 1. */
 export function limitOf(lockName: string): number {
   const part = partOf(lockName);
-  return (part?.kind === "limit" && Number(part.id)) || 1;
+  const limit = part?.kind === "limit" ? Number(part.id) : 1;
+  return Number.isInteger(limit) && limit >= 1 && limit <= MAX_HOLDERS ? limit : 1;
 }
 
 /** Parses the value of a worker's key. Null if somebody has written something else there. */

@@ -18,12 +18,16 @@ export function* tenures(
 ): Steps<Tenure[]> {
   const limit = limitOf(name);
   const departures = yield* departuresAhead(store, name, queue.slice(0, limit), revision);
+  const turns: (Departure | undefined)[] = [];
+  for (const [place, ahead] of departures.entries()) {
+    turns.push(ahead.sort((a, b) => b.revision - a.revision)[limit - place - 1]);
+    if (ahead.length > 1) yield;
+  }
   const { oldestMs } = store.past;
   return queue.map(({ key, createRevision, version, timeMs }, place) => {
-    const isRecent = createRevision >= store.compactRevision;
+    const [turn, isRecent] = [turns[place], createRevision >= store.compactRevision];
     const joinedMs = version === 1 ? timeMs : isRecent ? store.get(key, createRevision)?.timeMs : undefined;
     if (place >= limit) return { joinedMs };
-    const turn = departures[place]?.sort((a, b) => b.revision - a.revision)[limit - place - 1];
     if (turn !== undefined || isRecent) return { joinedMs, heldSinceMs: turn === undefined ? joinedMs : turn.timeMs };
     return oldestMs === undefined ? { joinedMs } : { joinedMs, heldSinceMs: oldestMs, orEarlier: true };
   });

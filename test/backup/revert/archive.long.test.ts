@@ -48,6 +48,10 @@ it("lists the writes that the history has lost from the archive, each once", () 
     const values = async (flags: string) =>
       (await person.run(`synod kv history p/ ${flags}`)).match(/(?<=\+ )\d/g)?.join("");
     expect(await values(`--archive ${archive}`)).toBe("543210");
+    await using other = await startCluster();
+    const elsewhere = `--endpoint ${other.endpoints[0]} --cluster ${(await client.status()).cluster}`;
+    await site.roundTrip();
+    expect(await values(`--archive ${archive} ${elsewhere}`)).toBe("543210");
     expect(await values(`--archive ${archive} --since ${time}`)).toBe("5432");
     expect(await person.run("synod kv history p/")).toMatch(
       /\+ 4.*before the history.*anonymous.*created p\/kept.*add --archive/s,

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { MAX_REPLY_BYTES } from "../../../src/api/client-protocol.ts";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { revisionAt } from "../../../src/backup/revert/revision-at.ts";
 import { isClientCommand, stateVersionOf } from "../../../src/store/command-table.ts";
@@ -8,6 +9,7 @@ import { keyFromText, keyToText } from "../../../src/store/key.ts";
 import { ALL_KEYS, keysWithPrefix } from "../../../src/store/key-range.ts";
 import { encodeAuthor } from "../../../src/store/owners/author.ts";
 import type { Query } from "../../../src/store/queries.ts";
+import { encodeResult } from "../../../src/store/results.ts";
 import type { StoreState } from "../../../src/store/store-state.ts";
 import { bytesOfSnapshot, del, inSession, put, restore, transaction, withKey } from "../helpers.ts";
 import { by, StampedMachine } from "./stamped.ts";
@@ -122,6 +124,13 @@ it("members that free memory at their own pace keep every stamp, also through sn
     expect(logOf(restore(bytesOfSnapshot(lazy.state.snapshot())))).toEqual(logOf(lazy.state));
   });
   fc.assert(property, { seed: 1, numRuns: 150 });
+});
+
+it("long authors count toward the size of a reply", () => {
+  const machine = new StampedMachine().upgrade();
+  for (let number = 0; number < 15_000; number++) machine.apply(by("x".repeat(330), put(`${number}`, "")));
+  const result = machine.run({ then: [{ delete: { allKeys: true }, returnPrevious: true }] });
+  expect(encodeResult(result).length).toBeLessThan(MAX_REPLY_BYTES / 2);
 });
 
 it("a snapshot of many records names each author once", () => {

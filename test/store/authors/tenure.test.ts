@@ -103,6 +103,12 @@ it("a lock from before the upgrade has no guessed times, and its next turn has o
   expect(times()).toEqual([[undefined, 3]]);
 });
 
+it.each([-20, 4_000])("a name with the impossible limit %i is listed as a plain lock", (limit) => {
+  const machine = new StampedMachine().upgrade();
+  for (let id = 1; id <= 30; id++) join(machine, partName("pool", "limit", limit), id);
+  expect(contendersOf(machine, true)).toHaveLength(10);
+});
+
 it("a brief list has all holders of a semaphore, and its first waiters", () => {
   const machine = new StampedMachine().upgrade();
   for (let id = 1; id <= 30; id++) join(machine, partName("pool", "limit", 12), id);

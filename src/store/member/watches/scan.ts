@@ -7,7 +7,7 @@ import {
   type WatchReader,
 } from "../../watch-types.ts";
 import type { KeyRange } from "../../key-range.ts";
-import { type Change, NO_LEASE } from "../../records.ts";
+import { type Change, NO_LEASE, payloadOf } from "../../records.ts";
 import { RangeIndex } from "./range-index.ts";
 import type { TimeLimit } from "./time-limit.ts";
 import type { WaitingWatchers } from "./waiting-watchers.ts";
@@ -248,7 +248,7 @@ export class Scan {
       this.#unsent.add(group);
     }
     group.changes.push(change);
-    group.bytes += CHANGE_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
+    group.bytes += CHANGE_BYTES + key.length + payloadOf(record ?? change.deletion) + payloadOf(previous);
   }
 
   /** Sends the changes collected for the groups, up to but not including the scan's current position. */
