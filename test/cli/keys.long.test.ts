@@ -143,7 +143,7 @@ it("synod locks shows semaphores, partitions and several locks, and tells two pr
     .trim()
     .split("\n")
     .slice(1)
-    .map((line) => line.split(/ {2,}/).toSpliced(3, 2).join("|").replace(`${hostname()}[${process.pid}]`, "me"));
+    .map((line) => line.split(/ {2,}/).toSpliced(3, 4).join("|").replace(`${hostname()}[${process.pid}]`, "me"));
   expect(rows).toEqual([
     "work/a|lock, with work/b|holds|me",
     "work/b|lock, with work/a|holds|me",

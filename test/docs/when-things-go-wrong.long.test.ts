@@ -51,11 +51,13 @@ it("the local commands of the page lead through all three disasters", { timeout:
   await archived();
 
   await client.delete({ prefix: "config/" });
-  const table = blocks.find(({ code }) => code.startsWith("REVISION"))?.code;
-  expect((await person.run(on("a"))).split("\n")).toEqual(expect.arrayContaining(`${table}`.split("\n")));
+  const printed = `${blocks.find(({ code }) => code.startsWith("revision"))?.code}`.split("\n");
+  const lines = printed.filter((line) => !/^Time:|…/.test(line));
+  expect((await person.run(on("a"))).split("\n")).toEqual(expect.arrayContaining(lines));
   await person.answer(on("a"));
   await expectKeys();
   await client.compact((await client.delete({ prefix: "config/" })).revision);
+  expect(await person.run(on("a"))).toContain("the archive gave");
   await person.answer(on("a"));
   await expectKeys();
   await archived();
