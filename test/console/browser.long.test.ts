@@ -149,7 +149,13 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       const ben = holdLock(client, "jobs/mail", { value: "ben", ttlMs: HOUR_MS });
       const { page, errors } = await open(cluster.consoleLink, WIDE);
       await link(page, "Locks").click();
-      await shows(page, new RegExp(`1 waiter.*holds\\s+anna\\s+${anna.token}\\s+[\\d.]+ (min|h).*waits\\s+ben`, "s"));
+      await shows(
+        page,
+        new RegExp(
+          `1 waiter.*holds\\s+anna\\s+anonymous\\s+20\\S+Z \\(.*? ago\\)\\s+${anna.token}\\s+[\\d.]+ (min|h).*waits\\s+ben`,
+          "s",
+        ),
+      );
       await expectAccessible(page);
       const command = await group(page, /^Free it/)
         .locator("code")
@@ -182,7 +188,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await go(page, "keys?key=long");
       await page.getByLabel("Compare with revision").fill(String(revisions[0]));
       await page.keyboard.press("Tab");
-      await shows(page, /-\s+…x{30}one\s+\+\s+…x{30}six/);
+      await shows(page, /-…x{30}one\s+\+…x{30}six/);
       expect(await page.locator("mark").allInnerTexts()).toEqual(["one", "six"]);
       expect(errors).toEqual([]);
     });
@@ -296,7 +302,8 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
     ]) {
       const response = await ask(path);
       expect(response.status, path).toBe(200);
-      expect(await response.text(), path).not.toMatch(/hidden|5ec2e7|token:all/);
+      // The viewer may see who wrote a key that it can read.
+      expect((await response.text()).replace('"author":"token:all"', ""), path).not.toMatch(/hidden|5ec2e7|token:all/);
     }
     for (const path of ["load", "value?key=hidden/abc", "history?key=hidden/abc"])
       expect((await ask(path)).status, path).toBe(403);

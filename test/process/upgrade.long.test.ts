@@ -124,6 +124,8 @@ it("a rolling update refuses the new command until every member knows it, and fr
 
 it("members that hold the state version refuse the new command, and can roll back", () =>
   withCluster(NEXT_HELD, async (cluster) => {
+    const heldVersion = async () => (await fetchStatus(cluster.url("n1"), STEP_TIMEOUT_MS))?.stateVersion;
+    await expect.poll(heldVersion).toBe(NEXT_VERSION - 1);
     expect(await put(cluster.url("n1"), "next/key", "1")).toMatchObject({
       code: "SYNOD_ERR_UPDATING",
       body: expect.stringContaining("holdStateVersion") as string,

@@ -59,10 +59,10 @@ async function expectVersions({ members, security }: MixedCluster, { version }: 
   expect(statuses).toMatchObject(NAMES.map(() => ({ version })));
 }
 
-/** Saves a backup with the previous release, and returns its path. Without a token, that needs the cluster key. */
-async function saveBackup(cluster: MixedCluster, secured: boolean): Promise<string> {
+/** Saves a backup, and returns its path. Without a token, that needs the cluster key. */
+async function saveBackup(cluster: MixedCluster, secured: boolean, build = previous): Promise<string> {
   const path = join(cluster.members.directory, "full.backup");
-  await cluster.run(previous, "backup", "save", path, ...(secured ? [] : ["--key-dir", cluster.security.keyDir]));
+  await cluster.run(build, "backup", "save", path, ...(secured ? [] : ["--key-dir", cluster.security.keyDir]));
   return path;
 }
 
@@ -239,7 +239,11 @@ describe.each([
     await watch.says(/fenced/);
     expect(watch.output).toMatch(/red.*blue.*yes.*fenced/s);
 
-    await cluster.run(THIS_BUILD, "backup", "check", await saveBackup(cluster, secured));
+    // A command that reads backups must not be behind the state version.
+    await expect(saveBackup(cluster, secured)).rejects.toThrow(
+      "the state has version 2, which this release does not know",
+    );
+    await cluster.run(THIS_BUILD, "backup", "check", await saveBackup(cluster, secured, THIS_BUILD));
   });
 
   it("saves a backup that this build restores", async () => {
