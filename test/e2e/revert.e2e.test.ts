@@ -60,7 +60,7 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     expect(await person.run(`synod kv history p/ ${where}`)).toMatch(/Author: serviceAccount:.*in all 150 deleted/s);
     await person.run(`synod ${where} compact`);
     const older = await person.run(
-      `synod kv history p/ --since 1h ${where} --service-account ${here().place.namespace}/default`,
+      `synod kv history p/ --since 1h --limit 100 ${where} --service-account ${here().place.namespace}/default`,
     );
     expect(older).toMatch(/in all 150 deleted.*created p\/100.*the archive gave \d/s);
     const refusal = await person.run(`synod status ${where} --service-account kube-public/default`, 1);
