@@ -13,9 +13,9 @@ export function connect(endpoint: string | undefined): SynodClient {
 }
 
 /** Like `connect`, for a command that works with bytes and whole records. */
-export function connectRaw(endpoint: string | undefined): RawClient & AsyncDisposable {
+export function connectRaw(endpoint: string | undefined, onWarning = reportOnce()): RawClient & AsyncDisposable {
   const client = new RawClient({ endpoints: clientEndpoints(endpoint) });
-  client.calls.events.on("warning", reportOnce());
+  client.calls.events.on("warning", onWarning);
   return Object.assign(client, { [Symbol.asyncDispose]: () => client.calls.close() });
 }
 

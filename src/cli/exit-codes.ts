@@ -4,6 +4,7 @@ import type { ErrorCode } from "../base/errors/table.ts";
 import { printable } from "../base/text/printable.ts";
 
 export const CONDITION_FAILED = 21;
+export const DIFFERENT = 22;
 
 /**
  * Exit codes for failures that scripts must distinguish from general failures like an unreachable cluster. Node itself
@@ -20,7 +21,8 @@ export const EXIT_CODES_HELP = `
 Exit codes:
   0   done
   20  the key or the lease does not exist
-  21  --prev-revision or --fencing-token is out of date, so the write was refused; or a condition of txn failed
+  21  --prev-revision, --fencing-token or a diff is out of date, so the write was refused; or a condition of txn failed
+  22  diff has found a difference
   2   wrong usage
   1   any other failure, such as a cluster that cannot be reached
 `;

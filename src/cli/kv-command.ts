@@ -1,9 +1,9 @@
-import { Command, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
 import { parseClusterId, parseSince, parseTimelineId, timeOption, withPoint } from "./restore-point.ts";
-import { withEndpoint } from "./shared-options.ts";
+import { requireDirectoryPrefix, withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
 const TRANSACTION_HELP = `
@@ -16,7 +16,7 @@ Example: take a seat if it is free, or else see who has it
 
 export function kvCommand(): Command {
   const kv = new Command("kv")
-    .description("read, write, list, export, import and revert keys")
+    .description("read, write, list, export, import, apply and revert keys")
     .addHelpText("afterAll", EXIT_CODES_HELP);
   const commands = [
     readCommand("get").description("print the value of a key").argument("<key>").action(get),
@@ -51,13 +51,28 @@ export function kvCommand(): Command {
     revisionCommand("export")
       .description("print keys and values as of one moment, with the remaining time of each TTL")
       .argument("[prefix]", "export only keys with this prefix", "")
-      .action(async (text, flags) => (await import("./kv/export.ts")).exportKeys(text, flags)),
-    guardedCommand("import")
+      .option("--dir <dir>", "write one file for each key into this directory")
+      .action(async (text, flags, command) => (await import("./kv/export.ts")).exportKeys(text, flags, command)),
+    withLimit(planCommand("import"))
       .description("write the keys of an export, except those on a granted lease; it asks before it overwrites a value")
-      .argument("[file]", "a file from `synod kv export`; - stands for standard input", "-")
-      .option("--limit <count>", "show this many of the keys that it overwrites", parsePositive, 10)
-      .addOption(yesOption())
+      .argument(
+        "[file]",
+        "from `synod kv export`, `consul kv export` or `etcdctl get -w json`; - stands for standard input",
+        "-",
+      )
       .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
+    withDirectory(withEndpoint(new Command("diff")))
+      .description("show how the files of a directory differ from the keys of a prefix")
+      .action(async (text, path, flags) => (await import("./kv/apply.ts")).diff(text, path, flags)),
+    withDirectory(planCommand("apply"))
+      .description("write the files of a directory to the keys of a prefix; it shows the diff and asks first")
+      .option("--prune", "also delete the keys that have no file")
+      .option(
+        "--if-digest <digest>",
+        "fail unless the diff is the one for which `synod kv diff` printed this",
+        parseDigest,
+      )
+      .action(async (text, path, flags) => (await import("./kv/apply.ts")).apply(text, path, flags)),
     withEndpoint(new Command("history"))
       .description("show who changed the keys of a prefix, when and how: the latest and the largest writes")
       .argument("[prefix]", "list only writes to keys with this prefix", "")
@@ -78,14 +93,14 @@ export function kvCommand(): Command {
 
 function revertCommand(): Command {
   return withPoint(
-    guardedCommand("revert"),
+    withLimit(planCommand("revert")),
     "see `synod kv history`",
     "the cluster that the old keys come from (default: the one at the endpoint)",
   )
     .summary("put the keys of a prefix back as they were")
     .description(
       "put the keys of a prefix back as they were\n\n" +
-        "It shows the difference and asks first. It leaves locks and keys with a lease alone, and stops at a key that changed after the preview. You can interrupt and repeat it.",
+        "It shows the difference and asks first. It leaves locks and keys with a lease alone, and stops at a key that changed after that. You can interrupt and repeat it.",
     )
     .argument("<prefix>", 'revert the keys with this prefix; "" needs --all-keys')
     .option("--archive <archive>", "read the old keys from this directory, backup or s3:// URL")
@@ -103,13 +118,11 @@ function revertCommand(): Command {
     )
     .option("--only-deleted", "only bring back keys that are missing now")
     .option("--all-keys", "allow the empty prefix")
-    .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)
     .addOption(
       new Option("--directory <dir>", "where to keep the replaced values")
         .default(".synod/reverts")
         .env("SYNOD_REVERT_DIR"),
     )
-    .addOption(yesOption())
     .action(async (text, flags, command) => (await import("./kv/revert.ts")).revert(text, flags, command));
 }
 
@@ -135,6 +148,28 @@ function guardedCommand(name: string): Command {
     .addOption(
       new Option("--fencing-token <token>", "the token of the lock").env("SYNOD_FENCING_TOKEN").argParser(parseCount),
     );
+}
+
+/** A command that compares, shows and writes. */
+function planCommand(name: string): Command {
+  return guardedCommand(name).option("--dry-run", "show the whole diff, and change nothing").addOption(yesOption());
+}
+
+function withLimit(command: Command): Command {
+  const text = "show the diff of this many keys of each kind (default: 10, or all with --dry-run)";
+  return command.option("--limit <count>", text, parsePositive);
+}
+
+function withDirectory(command: Command): Command {
+  return command
+    .argument("<prefix>", "it ends with /")
+    .argument("<dir>", "it has one file for each key")
+    .hook("preAction", (self) => requireDirectoryPrefix(self.processedArgs[0], self));
+}
+
+function parseDigest(text: string): string {
+  if (/^[0-9a-f]{64}$/.test(text)) return text;
+  throw new InvalidArgumentError('It must be the 64 hex digits after "Digest:".');
 }
 
 function writeCommand(name: string): Command {

@@ -28,10 +28,14 @@ export function parseSince(text: string): number {
   );
 }
 
+/** The forms of ISO 8601 that `date`, `git log` and PowerShell print. */
+const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)$/i;
+
 function parseTime(text: string): string {
-  const [, day = ""] = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/i.exec(text) ?? [];
+  const [, day = "", clock = "", hours, minutes = "00"] = TIME.exec(text) ?? [];
+  const time = `${day}T${clock.replace(",", ".")}${hours === undefined ? "Z" : `${hours}:${minutes}`}`;
   // Check that the day exists, because `Date.parse` accepts February 30 as a day in March.
-  if (!Number.isNaN(Date.parse(text)) && new Date(day).toJSON()?.startsWith(day)) return text;
+  if (!Number.isNaN(Date.parse(time)) && new Date(day).toJSON()?.startsWith(day)) return time;
   throw new InvalidArgumentError("Give a time with its zone, such as 2026-01-31T12:00:00Z.");
 }
 

@@ -31,3 +31,8 @@ export function logLevelOption(what = "the least important messages to log"): Op
     .choices(["fatal", "error", "warn", "info", "debug", "trace", "silent"])
     .default("info");
 }
+
+/** Without the slash, `config` would also cover `configs/a`, and an unset variable would cover all keys. */
+export function requireDirectoryPrefix(prefix: string, command: Command): void {
+  if (!prefix.endsWith("/")) command.error('error: with a directory, the prefix must end with "/", such as config/');
+}

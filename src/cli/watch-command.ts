@@ -1,68 +1,99 @@
 import { once } from "node:events";
 import { Command } from "commander";
 import { keyDocument, recordDocument } from "../server/http/record-documents.ts";
-import { SynodClient } from "../client/client.ts";
+import type { RawClient } from "../client/raw-client.ts";
+import { rootScope } from "../client/scope.ts";
+import { mayPass } from "../client/until-success.ts";
 import { type Entry, leaseIdOf } from "../client/values/entry.ts";
 import { keyBytes } from "../client/values/key-text.ts";
 import type { Change } from "../client/watches/change.ts";
 import type { WatchedRevision } from "../client/watches/watch.ts";
 import { printable, printableJson, showBytes } from "../base/text/printable.ts";
 import { timeText } from "../base/text/times.ts";
-import type { Client } from "../client/scoped-client.ts";
+import { Client } from "../client/scoped-client.ts";
+import { getQuery } from "../store/queries.ts";
 import { pause } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
-import { clientEndpoints, reportOnce } from "./endpoint.ts";
-import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { parseCount } from "./value-parsers.ts";
+import { onSignals, onStopSignal } from "./child-command/signals.ts";
+import { connectRaw } from "./connect.ts";
+import { requireSeparator } from "./double-dash.ts";
+import { reportOnce } from "./endpoint.ts";
+import type { RunFlags } from "./watch-and-run.ts";
+import { type EndpointFlags, requireDirectoryPrefix, withEndpoint } from "./shared-options.ts";
+import { parseCount, parseSeconds } from "./value-parsers.ts";
 
 /**
  * How long the cluster may take to respond before it counts as unavailable, and how long to wait between two probes.
  */
 const OUTAGE_CHECK_MS = 3_000;
 
-interface WatchFlags extends EndpointFlags {
+interface WatchFlags extends EndpointFlags, RunFlags {
   readonly from?: number;
   readonly current?: true;
   readonly json?: true;
 }
 
+const HELP = `
+A command runs at the start and after each burst of changes, never twice at once. Its standard input has one JSON
+document: {"revision":7,"changed":["config/a"],"keys":{"config/a":"1","config/b":{"base64":"/w=="}}}
+
+Example: keep nginx's configuration up to date
+  synod watch nginx/ --dir /etc/nginx/conf.d -- nginx -s reload
+`;
+
 export function watchCommand(): Command {
   return withEndpoint(new Command("watch"))
-    .description("print each change of the keys with a prefix, until Ctrl-C")
-    .argument("[prefix]", "print only changes of keys with this prefix", "")
+    .description("print each change of the keys with a prefix, or run a command after it, until Ctrl-C")
+    .argument("[prefix]", "follow only keys with this prefix", "")
+    .argument("[command...]", "run this instead of printing; put -- before it")
     .option("--current", "first print the existing keys, as puts")
     .option("--from <revision>", "first print the changes since this revision", parseCount)
     .option("--json", "print one JSON document for each revision")
+    .option("--dir <dir>", "keep one file for each key in this directory, instead of printing")
+    .option(
+      "--debounce <duration>",
+      "run once no key has changed for this time, or after ten times that",
+      parseSeconds,
+      0.25,
+    )
+    .addHelpText("after", HELP)
     .action(watch);
 }
 
-async function watch(prefix: string, { endpoint, from, current, json }: WatchFlags): Promise<void> {
-  const client = new SynodClient({ endpoints: clientEndpoints(endpoint) });
-  const controller = new AbortController();
-  const stop = (): void => controller.abort();
-  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, stop);
-  process.stdout.once("error", stop);
-  const options = {
-    signal: controller.signal,
-    ownKeys: true,
-    ...(current === true ? { current } : {}),
-    ...(from === undefined ? {} : { from }),
-  };
-  // Print only warnings about reaching a different cluster. `reportOutages` reports connection problems.
+async function watch(prefix: string, command: string[], flags: WatchFlags, self: Command): Promise<void> {
+  const runs = command.length > 0 || flags.dir !== undefined;
+  if (command.length > 0) requireSeparator(self);
+  if (flags.dir !== undefined) requireDirectoryPrefix(prefix, self);
+  for (const name of runs ? ["current", "from", "json"] : ["debounce"])
+    if (self.getOptionValueSource(name) === "cli")
+      self.error(`error: --${name} ${runs ? "does not go with" : "needs"} a command or --dir`);
+  // Print only the warnings that `reportOutages` does not: about another cluster, and about a mirror that is refused.
   const report = reportOnce();
-  client.on("warning", (warning) => {
-    if (warning.details?.["cluster"] !== undefined) report(warning);
+  await using client = connectRaw(flags.endpoint, (warning) => {
+    if (warning.details?.["cluster"] !== undefined || (runs && !mayPass(warning))) report(warning);
   });
-  void reportOutages(client.bytes(), controller.signal);
+  const controller = new AbortController();
+  const [stop, { signal }] = [(): void => controller.abort(), controller];
+  const forget = runs ? onStopSignal(stop) : onSignals(["SIGINT", "SIGTERM"], stop);
+  void reportOutages(client, prefix, signal);
   try {
-    for await (const revision of client.bytes().watch(prefix, options).revisions()) {
-      if (revision.changes.length > 0) await print(json === true ? jsonLine(revision) : textLines(revision), options);
-    }
+    if (runs) return await (await import("./watch-and-run.ts")).watchAndRun(client, prefix, command, flags, signal);
+    process.stdout.once("error", stop);
+    await printChanges(client, prefix, flags, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
   } finally {
     stop();
-    await client.close();
+    forget();
   }
+}
+
+async function printChanges(client: RawClient, prefix: string, flags: WatchFlags, signal: AbortSignal): Promise<void> {
+  const { from, current, json } = flags;
+  const options = { signal, ownKeys: true, ...(current && { current }), ...(from !== undefined && { from }) };
+  for await (const revision of new Client(rootScope(client)).bytes().watch(prefix, options).revisions())
+    if (revision.changes.length > 0) await print(json === true ? jsonLine(revision) : textLines(revision), options);
 }
 
 /** Waits for the output to drain, so that the watch does not buffer changes in memory. */
@@ -112,11 +143,11 @@ function quoted(value: Uint8Array): string {
  * Reports on standard error when the cluster becomes unavailable and when it is back, until `signal` is aborted.
  * Otherwise, in a command that waits for changes, an outage would look like a period without changes.
  */
-async function reportOutages(client: Pick<Client<unknown>, "get">, signal: AbortSignal): Promise<void> {
+async function reportOutages(client: RawClient, prefix: string, signal: AbortSignal): Promise<void> {
   let isAway = false;
   while (!signal.aborted) {
-    // Probe the cluster by reading an arbitrary key, because any linearizable read needs a leader with a majority.
-    const failure = await client.get("synod", { timeoutMs: OUTAGE_CHECK_MS }).then(
+    // Probe the cluster by reading a key that the watch may read, because any linearizable read needs a leader with a majority.
+    const failure = await client.read(getQuery(Buffer.from(prefix || "synod")), { timeoutMs: OUTAGE_CHECK_MS }).then(
       () => null,
       (error: unknown) => error,
     );

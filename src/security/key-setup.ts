@@ -1,9 +1,10 @@
 // Writes the files of a secured cluster, for `synod secure` and `synod dev`. docs/how-to/security.md describes them.
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { chown, mkdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { chown, mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { readText } from "../base/input/text-file.ts";
 import { badRequest } from "../base/input/checks.ts";
 import {
   ACCESS_FILE,
@@ -102,9 +103,7 @@ async function accessWith(keyDir: string, { name, credentials, rules }: NewClien
   refuseExisting(credentials, ["token", CA_FILE, CURRENT]);
   if (resolve(credentials) === resolve(keyDir)) throw badRequest("The credentials need a directory of their own.");
   const path = join(keyDir, ACCESS_FILE);
-  const old: AccessFile = existsSync(path)
-    ? parseAccessFile(await readFile(path, "utf8"))
-    : { clients: "Require", rules: [] };
+  const old: AccessFile = existsSync(path) ? parseAccessFile(await readText(path)) : { clients: "Require", rules: [] };
   const { tokens = [] } = old;
   if (tokens.some((other) => other.name === name))
     throw badRequest(`${path} already has a token named ${name}. Nothing was changed.`);
@@ -129,7 +128,7 @@ async function readIssuer(keyDir: string): Promise<{ ca: CertifiedKey | null; ol
 
 async function readPem(path: string): Promise<CertifiedKey | null> {
   if (!existsSync(path)) return null;
-  const pair = splitPem(await readFile(path, "utf8"));
+  const pair = splitPem(await readText(path));
   if (pair === null) throw badRequest(`${path} must contain a private key and the certificate for that key.`);
   return pair;
 }

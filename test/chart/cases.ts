@@ -50,7 +50,7 @@ export const CASES: readonly Case[] = [
   {
     name: "a tag of digits, and a large quota",
     values: {
-      image: { tag: 58467965 },
+      image: { tag: "58467965" },
       cluster: { security: { access: [{ namespace: "a", may: "read", maxBytes: 5e9 }] } },
     },
     gives: { cluster: { image: "synod:58467965", security: { access: [{ maxBytes: 5e9 }] } } },

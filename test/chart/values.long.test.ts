@@ -40,6 +40,8 @@ describe.skipIf(!HAS_HELM)("the chart refuses invalid values before it installs 
     [{ image: { repository: "a b" } }, "/image/repository"],
     [{ image: { repository: "ghcr.io/shop/synod:0.0.1" } }, "/image/repository"],
     [{ image: { tag: "a b" } }, "/image/tag"],
+    // This is what YAML makes of `tag: 0123456`.
+    [{ image: { tag: 42798 } }, "/image/tag"],
     [{ image: { digest: "sha256:12" } }, "/image/digest"],
     [{ image: { pullPolicy: "Sometimes" } }, "/image/pullPolicy"],
     [{ imagePullSecrets: ["registry"] }, "/imagePullSecrets/0"],

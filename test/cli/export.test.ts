@@ -51,6 +51,7 @@ it.for([
 
 it("an import overwrites a key that gets a new TTL before each of its writes", async () => {
   const { client, url, service } = await start();
+  await client.put("busy", "old", { ttlMs: DAY_MS });
   const write = service.write.bind(service);
   service.write = (command, done) => {
     const put = { type: "put", key: Buffer.from("busy"), value: Buffer.from("old"), lease: 0n, ttlMs: DAY_MS } as const;
@@ -60,7 +61,10 @@ it("an import overwrites a key that gets a new TTL before each of its writes", a
     write(command, done);
   };
   const { output } = await kv(url, ["import", "--yes"], fileOf({ key: "busy", value: "imported" }));
-  expect([String(output), (await client.get("busy"))?.value]).toEqual(["Imported 1 key.\n", "imported"]);
+  expect([String(output), (await client.get("busy"))?.value]).toEqual([
+    expect.stringMatching(/\nImported 1 key.\n$/),
+    "imported",
+  ]);
 });
 
 it("an import asks about a key that gets a new value and TTL before each read, and then writes it", async () => {
@@ -79,27 +83,28 @@ it("an import asks about a key that gets a new value and TTL before each read, a
   };
   const { output } = await kv(url, ["import", "--yes"], fileOf({ key: "busy", value: "imported" }));
   service.read = read;
-  expect(String(output)).toMatch(/overwrites 1 key[^]*Imported 1 key\.\n$/);
+  expect(String(output)).toMatch(/^--- a\/busy\tTTL[^]*Imported 1 key\.\n$/);
   expect((await client.get("busy"))?.value).toBe("imported");
 });
 
-it("an import leaves a key on a granted lease alone, even if it appears after the comparison", async () => {
+it("an import leaves a key on a granted lease alone, even if it gets one after the comparison", async () => {
   const { client, url, service } = await start();
   const { id } = await client.grantLease({ ttlMs: 60_000 });
   await client.put("early", "alive", { lease: id });
-  await client.put("session", "old", { ttlMs: DAY_MS });
+  for (const key of ["expired", "late", "session"]) await client.put(key, "old", { ttlMs: DAY_MS });
   const write = service.write.bind(service);
   service.write = (command, done) => {
     service.write = write;
-    void client.put("late", "alive", { lease: id }).then(() => write(command, done));
+    const then = [{ put: "late", value: "alive", lease: id }, { delete: "expired" }];
+    void client.transaction({ then }).then(() => write(command, done));
   };
-  const file = fileOf(...["early", "late", "other", "session"].map((key) => ({ key, value: "imported" })));
+  const file = fileOf(...["early", "expired", "late", "session"].map((key) => ({ key, value: "imported" })));
   const { code, output } = await kv(url, ["import", "--yes"], file);
-  expect([code, String(output)]).toEqual([0, expect.stringMatching(/overwrites 1 key[^]*Imported 2 keys\. Skipped 2/)]);
+  expect([code, String(output)]).toEqual([0, expect.stringMatching(/Imported 2 keys\. Skipped 2/)]);
   expect((await client.range("")).items).toMatchObject([
     { key: "early", value: "alive", lease: id },
+    { key: "expired", value: "imported", lease: null },
     { key: "late", value: "alive", lease: id },
-    { key: "other", value: "imported", lease: null },
     { key: "session", value: "imported", lease: null },
   ]);
 });

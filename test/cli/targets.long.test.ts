@@ -68,7 +68,7 @@ const REFUSALS: readonly (readonly [string, string, RegExp])[] = [
   ["kv revert", "p/ --yes --revision 3 --archive empty", /empty is empty/],
   ["kv revert", "p/ --yes --undo export", /use `synod kv import`/],
   ["kv revert", "typo/ --yes --revision 3", /No key has the prefix "typo\/"/],
-  ["kv import", "export", /overwrites 1 key:\n.*"production" -> "staging"\n.*--yes/],
+  ["kv import", "export", /-production\n.*\n\+staging\n[^]*--yes/],
   ["kv import", "no-keys --yes", /has no keys/],
   ["kv del", "--prefix ''", /must not be empty/],
   ["compact", "999999", /SYNOD_ERR_FUTURE_REVISION/],
@@ -170,7 +170,7 @@ describe("a line that staging has printed", () => {
     await person.run(`${undo}`);
     await person.answer("synod kv import export");
     expect(await pairsOf(production)).toEqual(["p/a=staging", "p/b=production"]);
-    expect(await person.run("synod kv import export")).toBe("Imported 1 key.\n");
+    expect(await person.run("synod kv import export")).toBe("Imported 0 keys. Found 1 with that value already.\n");
   });
 });
 

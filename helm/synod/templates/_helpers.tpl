@@ -44,11 +44,10 @@
 {{ if and .registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .image)) }}{{ trimSuffix "/" .registry }}/{{ end }}{{ .image }}
 {{- end }}
 
-{{/* A tag of digits arrives as a number, and toJson prints it without an exponent. */}}
 {{- define "synod.image" -}}
 {{- with .Values.image -}}
 {{ include "synod.inRegistry" (dict "registry" (include "synod.imageRegistry" $) "image" .repository) }}
-{{- if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag | toJson | trimAll `"` }}{{ end }}
+{{- if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag }}{{ end }}
 {{- end }}
 {{- end }}
 

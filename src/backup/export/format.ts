@@ -2,23 +2,18 @@
 // that final line, the file is truncated.
 import { isUtf8 } from "node:buffer";
 import { keyOf, valueOf } from "../../api/bytes.ts";
-import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { anyObject, badRequest, boolean, integer, integerFrom, mapped, object, text } from "../../base/input/checks.ts";
-import { parseJson } from "../../base/input/json.ts";
+import { decodeParts } from "../../base/input/text-file.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../../base/limits.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
+import { documentsIn } from "./json-documents.ts";
+import { type OtherPair, pairsOfOthers } from "./other-formats.ts";
 
-/** JSON needs up to six bytes for each byte of a value. The rest is for the key. */
-const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
-
-export interface Pair {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
+export interface Pair extends OtherPair {
   /** The time that the key had left, if it was put with a TTL. */
   readonly ttlMs?: number;
-  /** The key is on a granted lease, so it belongs to a running process. */
-  readonly leased?: boolean;
 }
 
 export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
@@ -35,7 +30,10 @@ export const PAIR_FIELDS = {
   value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
 };
 const pairCheck = mapped(
-  object<Pair>({ ...PAIR_FIELDS, ttlMs: integerFrom(MIN_TTL_MS, MAX_TTL_MS), leased: boolean }, ["key", "value"]),
+  object<Omit<Pair, "hasFlags">>({ ...PAIR_FIELDS, ttlMs: integerFrom(MIN_TTL_MS, MAX_TTL_MS), leased: boolean }, [
+    "key",
+    "value",
+  ]),
   (pair) => {
     if (pair.leased === true && pair.ttlMs !== undefined) throw badRequest("Give either ttlMs or leased.");
     return pair;
@@ -53,64 +51,59 @@ export function endLine({ exportedKeys, ...rest }: End): string {
   return `${JSON.stringify({ exportedKeys, ...rest })}\n`;
 }
 
-function toJson(bytes: Uint8Array): string | { readonly base64: string } {
+export function toJson(bytes: Uint8Array): string | { readonly base64: string } {
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : { base64: Buffer.from(bytes).toString("base64") };
 }
 
-/** Yields the keys of an export. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid line, and at the end of a cut file. */
-export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pair, End> {
-  return readLines(parts, (line) => pairCheck(line, "line"));
-}
-
-/** Like `readExport`, but `check` parses the line of each key. Returns the export's last line. */
-export async function* readLines<T extends KeyLine>(
-  parts: AsyncIterable<Uint8Array>,
-  check: (line: object) => T,
-): AsyncGenerator<T, End> {
-  let keys = 0;
-  let number = 0;
-  let end: End | null = null;
-  for await (const line of linesOf(parts)) {
-    number += 1;
-    if (line.toString().trim() === "") continue;
-    if (end !== null) throw badRequest(`The export goes on after its end, in line ${number}.`);
-    const parsed = parseLine(line, number, check);
-    if ("key" in parsed) {
-      keys += 1;
-      yield parsed;
-    } else end = parsed;
-  }
-  if (end === null) throw badRequest("The export is incomplete: its last line is missing.");
-  if (end.exportedKeys !== keys)
-    throw badRequest(`The export has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
-  return end;
-}
-
-function parseLine<T>(line: Buffer, number: number, check: (line: object) => T): T | End {
-  try {
-    if (!isUtf8(line)) throw badRequest("It is not UTF-8.");
-    const document = anyObject(parseJson(line), "line");
-    return "exportedKeys" in document ? endCheck(document, "line") : check(document);
-  } catch (error) {
-    // Remove the JSON parser's line number. It is always 1, because each line is parsed separately.
-    const reason = (error as Error).message.replace("at line 1, column", "at column");
-    throw badRequest(`Line ${number} of the export is invalid. ${reason}`);
-  }
+/**
+ * Yields the keys of the export `name`, which may be Consul's or etcd's. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid
+ * entry, and at the end of a cut file.
+ */
+export function readExport(parts: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Pair, End> {
+  return readLines(parts, name, (line) => pairCheck(line, "line"), pairsOfOthers);
 }
 
 /**
- * Splits a stream into lines. Node's `readline` would not limit their length, and would replace bytes that are not
- * UTF-8.
+ * Like `readExport`, but `check` parses the line of each key, and `others` a document in another format. Returns the
+ * export's last line. The lines may have any white space, and may be the items of a list.
  */
-async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
-  let rest = Buffer.alloc(0);
-  for await (const part of parts) {
-    rest = Buffer.concat([rest, part]);
-    for (let end = rest.indexOf("\n"); end !== -1; end = rest.indexOf("\n")) {
-      yield rest.subarray(0, end);
-      rest = rest.subarray(end + 1);
+export async function* readLines<T extends KeyLine>(
+  parts: AsyncIterable<Uint8Array>,
+  name: string,
+  check: (line: object) => T,
+  others: (document: unknown) => T[] | null = () => null,
+): AsyncGenerator<T, End> {
+  let [keys, isOthers, end] = [0, false, null as End | null];
+  for await (const { value, line } of documentsIn(decodeParts(parts, name), name)) {
+    const place = (index?: number): string =>
+      `Line ${line} of ${name}${index === undefined ? "" : `, item ${index + 1},`}`;
+    const foreign = checked(place, () => others(value));
+    isOthers ||= foreign !== null;
+    yield* foreign ?? [];
+    for (const [index, item] of foreign === null ? [value].flat().entries() : []) {
+      if (end !== null) throw badRequest(`The export in ${name} goes on after its end, in line ${line}.`);
+      const parsed = checked(
+        () => place(item === value ? undefined : index),
+        () => ("exportedKeys" in anyObject(item, "line") ? endCheck(item, "line") : check(item as object)),
+      );
+      if ("key" in parsed) {
+        keys += 1;
+        yield parsed;
+      } else end = parsed;
     }
-    if (rest.length > MAX_LINE_BYTES) throw badRequest("This is not an export, because a line is too long.");
   }
-  if (rest.length > 0) yield rest;
+  if (isOthers && keys === 0) return { exportedKeys: 0, revision: 0 };
+  if (end === null) throw badRequest(`The export in ${name} is incomplete: its last line is missing.`);
+  if (end.exportedKeys !== keys)
+    throw badRequest(`The export in ${name} has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
+  return end;
+}
+
+function checked<T>(place: () => string, check: () => T): T {
+  try {
+    return check();
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error;
+    throw badRequest(`${place()} is invalid. ${error.message}`);
+  }
 }

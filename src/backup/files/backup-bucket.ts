@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
+import { decodeText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { nameTaken } from "./backup-directory.ts";
 import type { BackupStore, Listing } from "./backup-store.ts";
@@ -155,7 +156,7 @@ function readCredentials(): string[] {
   const directory = process.env["SYNOD_BUCKET_CREDENTIALS"];
   if (!directory) return [];
   const paths = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "ca.crt"].map((name) => join(directory, name));
-  return paths.map((path) => (existsSync(path) ? readFileSync(path, "utf8").trim() : ""));
+  return paths.map((path) => (existsSync(path) ? decodeText(readFileSync(path), path).trim() : ""));
 }
 
 function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3 {

@@ -1,12 +1,11 @@
 // A revert keeps keys in files, so it needs little memory and no history while it writes. The files have the format of
 // an export, with the additional fields of `KeyState`.
 import { randomUUID } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { rename, rm } from "node:fs/promises";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { badRequest, boolean, integer, object } from "../../base/input/checks.ts";
 import { type End, endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
-import { writeParts, writing, clientFiles } from "../files/local-files.ts";
+import { reading, writeParts, writing, clientFiles } from "../files/local-files.ts";
 import { compareKeys } from "../../store/key-range.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
 
@@ -50,9 +49,9 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
 }
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if the keys are invalid, incomplete or out of order. */
-export function decodeKeys(parts: AsyncIterable<Uint8Array>): Keys {
+export function decodeKeys(parts: AsyncIterable<Uint8Array>, name = "The list of keys"): Keys {
   let last: Uint8Array = new Uint8Array();
-  return readLines(parts, (line) => {
+  return readLines(parts, name, (line) => {
     const state = stateCheck(line, "line");
     if (compareKeys(last, state.key) >= 0) throw badRequest("Its key is out of order.");
     last = state.key;
@@ -61,11 +60,8 @@ export function decodeKeys(parts: AsyncIterable<Uint8Array>): Keys {
 }
 
 export async function* readKeys(path: string): Keys {
-  try {
-    return yield* decodeKeys(createReadStream(path, { highWaterMark: PART_BYTES }));
-  } catch (error) {
-    throw badRequest(`Cannot read ${path}. ${(error as Error).message}`);
-  }
+  const file = await reading(path, () => open(path));
+  return yield* decodeKeys(file.createReadStream({ highWaterMark: PART_BYTES }), path);
 }
 
 /**
@@ -78,7 +74,7 @@ export function saveKeys(path: string, keys: Keys): Promise<void> {
     .finally(() => rm(partial, { force: true }));
 }
 
-export function moveFile(from: string, to: string): Promise<void> {
+function moveFile(from: string, to: string): Promise<void> {
   return writing(to, async () => {
     await rename(from, to);
     await clientFiles.syncDirectory(dirname(to));

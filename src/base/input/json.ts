@@ -1,3 +1,4 @@
+import { parse } from "@humanwhocodes/momoa";
 import { atLimit } from "../limit-reached.ts";
 import { LIMITS } from "../limits.ts";
 import { badRequest, type Check } from "./checks.ts";
@@ -9,11 +10,14 @@ import { badRequest, type Check } from "./checks.ts";
 export const MAX_JSON_PARTS = LIMITS.jsonParts.value;
 
 const MAX_SEARCHED_LENGTH = 64 * 1024;
+const MAX_LOCATED_LENGTH = 256 * 1024;
 const [BACKSLASH, QUOTE, COLON, COMMA, BRACE, BRACKET] = Buffer.from('\\":,{[');
 
 export interface JsonOptions {
   /** Default: `MAX_JSON_PARTS`. */
   readonly maxParts?: number;
+  /** For the position in an error, if the text is a part of a file. Default: 1. */
+  readonly firstLine?: number;
   /** The second argument of `JSON.parse`. `source` is the text of a value that is no object and no list. */
   readonly reviver?: (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
 }
@@ -22,7 +26,8 @@ export interface JsonOptions {
  * `JSON.parse`, but it refuses a text with too many parts or a repeated field, and skips the byte order mark that tools
  * on Windows write. Throws `SYNOD_ERR_BAD_REQUEST`, whose message quotes no value.
  */
-export function parseJson(json: string | Buffer, { maxParts = MAX_JSON_PARTS, reviver }: JsonOptions = {}): unknown {
+export function parseJson(json: string | Buffer, options: JsonOptions = {}): unknown {
+  const { maxParts = MAX_JSON_PARTS, firstLine = 1, reviver } = options;
   const written = fieldsInText(typeof json === "string" ? Buffer.from(json) : json, maxParts);
   let value: unknown;
   try {
@@ -31,13 +36,25 @@ export function parseJson(json: string | Buffer, { maxParts = MAX_JSON_PARTS, re
     // `JSON.parse` calls a reviver recursively, so deep nesting overflows the stack.
     if (error instanceof RangeError) throw badRequest("The JSON is nested too deeply.");
     if (!(error instanceof SyntaxError)) throw error;
-    // Report only the line and column, if V8 gives them, because its message can quote JSON that holds a secret.
-    const [, line, column] = /\(line (\d+) column (\d+)\)$/.exec(error.message) ?? [];
-    throw badRequest(`The JSON is malformed${line === undefined ? "" : ` at line ${line}, column ${column}`}.`);
+    // Report only the position, because the parsers' messages can quote JSON that holds a secret.
+    const { line, column } = positionOf(error, json.toString());
+    throw badRequest(`The JSON is malformed${line ? ` at line ${firstLine + line - 1}, column ${column}` : ""}.`);
   }
   // Refuse duplicate fields, because `JSON.parse` silently drops the first, which could be the condition of a write.
   if (fieldsInValue(value) < written) throw badRequest(`The JSON has ${repeatedField(json)} twice in one object.`);
   return value;
+}
+
+/** V8 gives no position for an unexpected token, as after a trailing comma. A slower parser then finds it. */
+function positionOf({ message }: SyntaxError, text: string): Partial<Record<"line" | "column", number>> {
+  const [, line, column] = /\(line (\d+) column (\d+)\)$/.exec(message) ?? [];
+  if (line !== undefined) return { line: Number(line), column: Number(column) };
+  try {
+    if (text.length <= MAX_LOCATED_LENGTH) parse(text);
+    return {};
+  } catch (error) {
+    return error as object;
+  }
 }
 
 /** Like `parseJson` with a check, for a caller that needs no reason. Null if the text is malformed or refused. */

@@ -25,6 +25,11 @@ export function showBytes(bytes: Uint8Array): string {
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : `base64:${Buffer.from(bytes).toString("base64")}`;
 }
 
+/** A key in quotes, for a message. */
+export function quoteBytes(bytes: Uint8Array): string {
+  return printableJson(showBytes(bytes));
+}
+
 /** A number with its noun, such as "1 key" or "2 keys". */
 export function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;

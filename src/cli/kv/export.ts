@@ -1,3 +1,4 @@
+import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
 import { endLine, pairLine } from "../../backup/export/format.ts";
 import { pairsOf, type ReadTtls } from "../../backup/export/key-lines.ts";
@@ -8,13 +9,20 @@ import type { RangeResult } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
 import { writeOrFail } from "../output.ts";
 import { withProgress } from "../progress.ts";
-import type { EndpointFlags } from "../shared-options.ts";
+import { type EndpointFlags, requireDirectoryPrefix } from "../shared-options.ts";
 import { revisionOf, ttlsIn } from "./calls.ts";
+import { exportFiles } from "./export-files.ts";
+
+interface ExportFlags extends EndpointFlags, PointFlags {
+  readonly dir?: string;
+}
 
 /** `synod kv export`. */
-export async function exportKeys(prefix: string, flags: EndpointFlags & PointFlags): Promise<void> {
+export async function exportKeys(prefix: string, flags: ExportFlags, command: Command): Promise<void> {
+  if (flags.dir !== undefined) requireDirectoryPrefix(prefix, command);
   await using client = connectRaw(flags.endpoint);
   const range = { ...rangeOf(prefix), revision: await revisionOf(client, rangeOf(prefix), flags) };
+  if (flags.dir !== undefined) return await exportFiles(client, prefix, flags.dir, range.revision);
   const exportedKeys = await printExport(
     pagesOf(client, range, (query) => client.read(query, {})),
     ttlsIn(client, "export"),

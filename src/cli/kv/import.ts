@@ -1,108 +1,101 @@
-import type { FileHandle } from "node:fs/promises";
-import type { LockGuard } from "../../api/conditional-write.ts";
-import type { Pair } from "../../backup/export/format.ts";
-import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/import-batches.ts";
+import { createReadStream, statSync } from "node:fs";
+import { isSameValue, Plan } from "../../backup/apply/plan.ts";
+import { inBatches } from "../../backup/apply/plan-writer.ts";
+import { type Pair, readExport } from "../../backup/export/format.ts";
 import { pairsOf } from "../../backup/export/key-lines.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
-import { Preview } from "../../backup/revert/preview.ts";
+import { hasCode } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { count } from "../../base/text/printable.ts";
+import { count, quoteBytes } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
-import { IMPLICIT_IDS } from "../../store/leases/lease-table.ts";
-import { NO_LEASE } from "../../store/records.ts";
-import type { TransactionResult } from "../../store/transactions/transaction.ts";
+import { keyText } from "../../client/values/key-text.ts";
+import { compareKeys, keyAfter } from "../../store/key-range.ts";
+import type { RangeItem } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
-import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, ttlsIn, writeOptionsOf } from "./calls.ts";
+import { clusterOf, OUTSIDE_THE_POD, ttlsIn, writeOptionsOf } from "./calls.ts";
 import { standardInput } from "./input.ts";
+import { announceSteps, limitOf, note, type PlanFlags, showPlan, writePlan } from "./show-and-write.ts";
 
-interface ImportFlags extends GuardFlags {
-  readonly limit: number;
-  readonly yes?: true;
-}
-
-/**
- * `synod kv import`. Streams the file three times (validate, preview, write), so that an invalid export changes nothing
- * and a large one needs little memory.
- */
-export async function importKeys(path: string, flags: ImportFlags): Promise<void> {
+/** `synod kv import`. It compares the whole file before it writes, so that an invalid export changes nothing. */
+export async function importKeys(path: string, flags: PlanFlags): Promise<void> {
   const { guards } = writeOptionsOf(flags);
   await using client = connectRaw(flags.endpoint);
-  await using file = await reading(path, () =>
-    path === "-" ? copyOf(standardInput("the export"), withProgress) : openExport(path, withProgress),
-  ).catch(orAdvise(OUTSIDE_THE_POD));
-  const total = await reading(path, () => checkExport(file, withProgress));
-  if (total === 0) throw badRequest("The export has no keys, so there is nothing to import.");
-  const preview = await findOverwrites(client, file, flags.limit);
-  if (preview.writes > 0) {
-    narrator.say(`This imports ${count(total, "key")} into cluster ${await clusterOf(client)}.`);
-    for (const line of preview.lines()) narrator.say(line);
-    await confirm(`Overwrite ${count(preview.writes, "key")}?`, flags);
+  await using plan = new Plan();
+  const { clusterLeft } = client;
+  const found = await reading(path, () => compare(client, pairsIn(path), plan)).catch(orAdvise(OUTSIDE_THE_POD));
+  if (found.total === 0) throw badRequest("The export has no keys, so there is nothing to import.");
+  if (found.flagged > 0) narrator.warn(`synod has no flags, so those of ${count(found.flagged, "key")} are left out.`);
+  // Show values only if there is a decision to make, because they may be secrets.
+  if (found.overwritten > 0 || flags.dryRun) await showPlan(plan, limitOf(flags));
+  await announceSteps(plan, guards);
+  if (flags.dryRun) return;
+  if (found.overwritten > 0) {
+    note(`This imports ${count(plan.size, "key")} into cluster ${await clusterOf(client)}.`);
+    await confirm(`Overwrite ${count(found.overwritten, "key")}?`, flags);
   }
-  let [done, written] = [0, 0];
-  try {
-    await withProgress("importing", async (report) => {
-      for await (const batch of inBatches(pairsIn(file))) {
-        written += await writeBatch(client, batch, guards);
-        report(`${(done += batch.length)} of ${total} keys`);
-      }
-    });
-    const note =
-      written === total
-        ? ""
-        : ` Skipped ${count(total - written, "key")} with a lease in the file, or a granted one in the cluster.`;
-    narrator.say(`Imported ${count(written, "key")}.${note}`);
-  } catch (error) {
-    const state = `The import stopped after at least ${done} of ${count(total, "key")}. Run it again to write all of them.`;
-    process.exitCode = reportPartialFailure(error, state);
+  const done = await writePlan("import", client, plan, { guards, clusterLeft });
+  if (done === null) return;
+  const skipped = found.total - found.same - done.written;
+  const notes = [
+    `Imported ${count(done.written, "key")}.`,
+    found.same > 0 && `Found ${found.same} with that value already.`,
+    skipped > 0 && `Skipped ${count(skipped, "key")} with a lease in the file, or a granted one in the cluster.`,
+  ];
+  narrator.say(notes.filter(Boolean).join(" "));
+}
+
+async function* pairsIn(path: string): AsyncGenerator<Pair & { readonly after: Uint8Array }, void> {
+  if (path !== "-" && statSync(path).isDirectory())
+    throw badRequest(`${path} is a directory. Give a file, or use \`synod kv apply\`.`);
+  const name = path === "-" ? "standard input" : path;
+  const seen = new Set<string>();
+  for await (const pair of readExport(path === "-" ? standardInput("the export") : createReadStream(path), name)) {
+    if (seen.size === seen.add(keyText(pair.key)).size)
+      throw badRequest(`The export in ${name} has the key ${quoteBytes(pair.key)} twice. Keep one of the two.`);
+    yield { ...pair, after: pair.value };
   }
 }
 
-/** Finds the keys that would lose their value, or gain, lose or shorten a TTL. */
-function findOverwrites(client: RawClient, file: FileHandle, limit: number): Promise<Preview> {
+/** Numbers of keys. `overwritten` ones would lose their value, or gain, lose or shorten a TTL. */
+type Found = Record<"total" | "same" | "overwritten" | "flagged", number>;
+
+/** Fills the plan. It leaves out the keys of running processes, in the file or in the cluster. */
+function compare(client: RawClient, pairs: AsyncIterable<Pair>, plan: Plan): Promise<Found> {
   return withProgress("comparing", async (report) => {
-    const preview = new Preview(limit);
-    for await (const batch of inBatches(pairsIn(file))) {
-      for (const { key, value, ttlMs = Infinity, now } of await writableIn(client, batch)) {
-        const leftMs = now?.ttlMs ?? Infinity;
-        const changesTtl = ttlMs < leftMs || (ttlMs === Infinity && leftMs < Infinity);
-        if (now && (changesTtl || Buffer.compare(now.value, value) !== 0)) preview.add("change", key, now.value, value);
+    const found = { total: 0, same: 0, overwritten: 0, flagged: 0 };
+    for await (const batch of inBatches(pairs)) {
+      const records = await recordsOf(client, batch);
+      const lines = await pairsOf(records, ttlsIn(client, "import"));
+      const present = new Map(records.map((record, at) => [keyText(record.key), { ...record, ...lines[at] }]));
+      for (const { key, value, ttlMs, leased, hasFlags } of batch) {
+        const { value: before, ttlMs: leftMs, modRevision = 0, leased: isHeld } = present.get(keyText(key)) ?? {};
+        if (hasFlags) found.flagged += 1;
+        if (leased || isHeld) continue;
+        const isSame = isSameValue(before, value);
+        const keepsTtl = ttlMs === undefined ? leftMs === undefined : ttlMs >= (leftMs ?? Infinity);
+        if (before !== undefined && !(isSame && keepsTtl)) found.overwritten += 1;
+        if (isSame && (ttlMs ?? leftMs) === undefined) found.same += 1;
+        else await plan.add({ key, before, after: value, modRevision, leftMs, ttlMs });
       }
-      report(`${(preview.compared += batch.length)} keys`);
+      report(`${(found.total += batch.length)} keys`);
     }
-    return preview;
+    return found;
   });
 }
 
-/** A line of the export, with the line that its key would have had when it was last read. */
-type Compared = Pair & { readonly now?: Pair | undefined };
-
-/** Reads the keys, and leaves out those of running processes, in the file or in the cluster. */
-async function writableIn(client: RawClient, batch: readonly Pair[]): Promise<Compared[]> {
-  const pairs = batch.filter(({ leased }) => !leased);
-  const records = await Promise.all(pairs.map(async ({ key }) => ({ key, record: await client.get(key) })));
-  const existing = records.flatMap(({ key, record }) => (record === null ? [] : { ...record, key }));
-  const present = new Map((await pairsOf(existing, ttlsIn(client, "import"))).map((pair) => [pair.key, pair]));
-  return pairs.map((pair) => ({ ...pair, now: present.get(pair.key) })).filter(({ now }) => !now?.leased);
-}
-
-/** Writes each key only while it has no lease, or else the TTL that was read. Resolves with the number of writes. */
-async function writeBatch(client: RawClient, batch: readonly Pair[], guards: readonly LockGuard[]): Promise<number> {
-  const { greater, less } = IMPLICIT_IDS;
-  let written = 0;
-  for (let pairs: readonly Compared[] = batch.filter(({ leased }) => !leased); pairs.length > 0;) {
-    const then = pairs.map(({ key, value, ttlMs, now }) => {
-      // Accept any implicit lease, because each put with a TTL makes a new one.
-      const leases = now?.ttlMs ? [{ greater }, { less }] : [NO_LEASE];
-      const put = { put: key, value, ...(ttlMs && { ttlMs }) };
-      return { transaction: { if: leases.map((lease) => ({ key, lease })), then: [put] } };
+/** Reads one page for the whole batch. It gets single keys if too many others, or forbidden ones, lie between them. */
+async function recordsOf(client: RawClient, batch: readonly Pair[]): Promise<RangeItem[]> {
+  const keys = batch.map(({ key }) => key).sort(compareKeys);
+  const range = { start: keys[0] as Uint8Array, end: keyAfter(keys.at(-1) as Uint8Array) };
+  const { items, more } = await client
+    .read({ type: "range", ...range, revision: 0, limit: 2 * keys.length }, {})
+    .catch((error: unknown) => {
+      if (!hasCode(error, "SYNOD_ERR_FORBIDDEN")) throw error;
+      return { items: [], more: true };
     });
-    const { results } = await client.transaction({ then }, { guards });
-    const refused = pairs.filter((_, index) => !(results[index] as TransactionResult).succeeded);
-    written += pairs.length - refused.length;
-    pairs = await writableIn(client, refused);
-  }
-  return written;
+  const rest = more ? keys.filter((key) => compareKeys(key, items.at(-1)?.key ?? Buffer.of()) > 0) : [];
+  const singles = await Promise.all(rest.map(async (key) => ({ key, record: await client.get(key) })));
+  return [...items, ...singles.flatMap(({ key, record }) => (record === null ? [] : { ...record, key }))];
 }

@@ -1,43 +1,41 @@
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
-import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { ignoredSignals } from "../../base/system/nohup.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
-import { orAborted } from "../../base/time/abort-signals.ts";
 import type { RawClient } from "../../client/raw-client.ts";
+import { editOf, sideBySide } from "../../backup/apply/compare.ts";
+import { type Edit, Plan } from "../../backup/apply/plan.ts";
+import type { PlanWriter } from "../../backup/apply/plan-writer.ts";
+import { Skipped } from "../../backup/apply/skipped.ts";
 import { orAdvise } from "../../backup/files/local-files.ts";
-import { keysToReplace } from "../../backup/revert/difference.ts";
-import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
-import { Preview } from "../../backup/revert/preview.ts";
+import { type Keys, readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
 import { RevertDirectory } from "../../backup/revert/revert-directory.ts";
 import { keysInCluster, savePast } from "../../backup/revert/read-past-keys.ts";
-import { type RevertFiles, WriteBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
+import { includesKey } from "../../store/key-range.ts";
 import { connectRaw } from "../connect.ts";
-import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
+import { clusterOf, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
 import { undoLine } from "./revert-line.ts";
+import { announceSteps, limitOf, type PlanFlags, showPlan, writePlan } from "./show-and-write.ts";
 
 const { say } = narrator;
 const UNTRIMMED = "An undo would also overwrite keys that this revert has not reached.";
 
-interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
+interface RevertFlags extends PlanFlags, PointFlags, Partial<KubernetesFlags> {
   readonly archive?: string;
   readonly undo?: string;
   readonly ifCluster?: string;
   readonly onlyDeleted?: true;
   readonly allKeys?: true;
-  readonly limit: number;
   readonly directory: string;
-  readonly yes?: true;
 }
 
 export async function revert(prefix: string, flags: RevertFlags, command: Command): Promise<void> {
@@ -53,6 +51,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
     throw otherCluster(flags.ifCluster, cluster, "Check --endpoint, SYNOD_ENDPOINT and your Kubernetes context.");
   const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
   await using directory = await RevertDirectory.open(flags.directory, request).catch(orAdvise(OUTSIDE_THE_POD));
+  const hadPast = existsSync(directory.past);
   if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
     const inJob =
@@ -66,35 +65,50 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
           });
     await savePast(directory.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
   }
-  const past = undo ?? directory.past;
-  const preview = await compare(client, { cluster, prefix }, { past, replaced: directory.preview }, flags);
-  if (undo !== undefined) requireUndoFile(undo, preview.sources.past, cluster, flags);
+  await using plan = new Plan(directory.path);
+  const { sources, compared, skipped } = await compare(client, prefix, undo ?? directory.past, flags, plan);
+  if (flags.dryRun && !hadPast) await rm(directory.past, { force: true });
+  if (undo !== undefined) requireUndoFile(undo, sources.wanted, cluster, flags);
   // If no key matches now or in the past, the prefix is wrong, unless an earlier run of this revert deleted them.
-  if (preview.compared === 0 && (await directory.replaced()).length === 0)
+  if (compared === 0 && (await directory.replaced()).length === 0)
     throw badRequest(
-      `No key has the prefix ${printableJson(prefix)} in cluster ${cluster}, and none had at revision ${preview.sources.past.revision}.`,
+      `No key has the prefix ${printableJson(prefix)} in cluster ${cluster}, and none had at revision ${sources.wanted.revision}.`,
     );
   const keys = prefix === "" ? "all keys" : `the keys with the prefix ${printableJson(prefix)}`;
   say(
-    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.sources.past.revision}, in cluster ${cluster}.`,
+    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${sources.wanted.revision}, in cluster ${cluster}.`,
   );
   if (flags.cluster?.startsWith(cluster) === false) say(`The keys come from another cluster, ${flags.cluster}.`);
-  for (const line of preview.lines()) say(line);
-  if (preview.writes === 0) say("There is nothing to revert.");
-  else {
-    say(
-      `Clients see the keys change in several steps. The directory ${flags.directory} keeps the values that this replaces.`,
-    );
-    await confirm(`Revert ${count(preview.writes, "key")}?`, flags);
-    const replaced = await directory.keepPreview(preview.sources.now.revision);
+  if (plan.size > 0) await showPlan(plan, limitOf(flags));
+  process.stderr.write(String(skipped));
+  await announceSteps(plan, guards);
+  if (plan.size === 0) say("There is nothing to revert.");
+  if (flags.dryRun) return;
+  if (plan.size > 0) {
+    say(`The directory ${flags.directory} keeps the values that this replaces.`);
+    await confirm(`Revert ${count(plan.size, "key")}?`, flags);
+    const replaced = directory.replacedAt(sources.now.revision);
+    const keep = (edits: AsyncIterable<Edit>): Promise<void> =>
+      saveKeys(replaced, replacedBy(edits, { ...sources.now, cluster }));
+    await keep(plan.edits());
     const directoryFlag = command.getOptionValueSource("directory") === "cli" ? ["--directory", flags.directory] : [];
     for (const file of await directory.replaced())
       say(
         `To undo ${file === replaced ? "this" : "an earlier run"}: ${undoLine(command, prefix, "--undo", file, ...directoryFlag)}`,
       );
-    if (!(await write(client, { past, replaced }, { total: preview.writes, guards, clusterLeft }))) return;
+    // An undo must leave the keys alone that a stopped revert has not reached.
+    const onStop = (writer: PlanWriter): Promise<void> =>
+      keep(writer.reached()).catch(({ message }: Error) => narrator.warn(`${UNTRIMMED} ${message}`));
+    const deletesFirst = plan.counts.delete > 0;
+    if ((await writePlan("revert", client, plan, { guards, clusterLeft, deletesFirst, onStop })) === null) return;
+    say(`Reverted ${count(plan.size, "key")}.`);
   }
   await rm(directory.past, { force: true });
+}
+
+async function* replacedBy(edits: AsyncIterable<Edit>, source: Source): Keys {
+  for await (const { key, before } of edits) yield { key, ...(before && { value: before }) };
+  return source;
 }
 
 function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFlags, command: Command): void {
@@ -124,61 +138,34 @@ function otherCluster(meant: string | undefined, target: string, advice: string)
   );
 }
 
+interface Comparison {
+  readonly sources: Record<"now" | "wanted", Source>;
+  /** The number of keys that exist on either side, whether or not they differ. */
+  readonly compared: number;
+  readonly skipped: Skipped;
+}
+
+/** Fills the plan. The file for `--undo` lists only some keys, and the others are left alone. */
 async function compare(
   client: RawClient,
-  { cluster, prefix }: Record<"cluster" | "prefix", string>,
-  files: RevertFiles,
+  prefix: string,
+  past: string,
   flags: RevertFlags,
-): Promise<Preview> {
-  const preview = new Preview(flags.limit);
-  const scope = {
-    cluster,
-    range: rangeOf(prefix),
-    onlyDeleted: flags.onlyDeleted === true,
-    onlyListed: flags.undo !== undefined,
-  };
-  await withProgress("comparing", (report) => {
-    const now = keysInCluster(client, scope.range, 0, report);
-    return saveKeys(files.replaced, keysToReplace(now, readKeys(files.past), scope, preview));
-  });
-  return preview;
-}
-
-interface Writing {
-  readonly total: number;
-  readonly guards: readonly LockGuard[];
-  /** Aborts if the client moves to another cluster, for which the preview would be wrong. */
-  readonly clusterLeft: AbortSignal;
-}
-
-/** Writes the past values back, and reports how far it got. Resolves with whether it wrote all keys. */
-async function write(client: RawClient, files: RevertFiles, { total, guards, clusterLeft }: Writing): Promise<boolean> {
-  const writes = new WriteBack(files);
-  const state = (isExact: boolean): string =>
-    `The revert stopped after ${isExact ? "" : "at least "}${writes.written} of ${count(total, "key")}. Run the same command again to see and write the rest.`;
-  const interrupted = new AbortController();
-  const interrupt = (name: string): void => interrupted.abort(name);
-  const stops = (["SIGINT", "SIGTERM", "SIGHUP"] as const).filter((name) => !ignoredSignals.has(name));
-  for (const name of stops) process.on(name, interrupt);
-  const signal = AbortSignal.any([clusterLeft, interrupted.signal]);
-  try {
-    await withProgress("reverting", (report) =>
-      orAborted(
-        writes.run(client, guards, signal, () => report(`${writes.written} of ${total} keys`)),
-        interrupted.signal,
-      ),
-    );
-    say(`Reverted ${count(writes.written, "key")}.`);
-    return true;
-  } catch (error) {
-    await writes.forgetUnreached().catch(({ message }: Error) => narrator.warn(`${UNTRIMMED} ${message}`));
-    if (interrupted.signal.aborted)
-      await new Promise((resolve) => process.stderr.write(`\n${state(false)}\n`, resolve));
-    else
-      process.exitCode = reportPartialFailure(error, state(error instanceof SynodError && !error.kind.outcomeUnknown));
-    return false;
-  } finally {
-    for (const name of stops) process.off(name, interrupt);
-    if (interrupted.signal.aborted) process.kill(process.pid, interrupted.signal.reason);
-  }
+  plan: Plan,
+): Promise<Comparison> {
+  const [range, skipped, isUndo] = [rangeOf(prefix), new Skipped(flags.limit), flags.undo !== undefined];
+  let compared = 0;
+  const sources = await withProgress("comparing", (report) =>
+    sideBySide(keysInCluster(client, range, 0, report), readKeys(past), async (sides) => {
+      if (includesKey(range, sides.key)) compared += 1;
+      else if (isUndo)
+        throw badRequest("That revert replaced keys outside this prefix. Give its own prefix. Nothing was changed.");
+      else return;
+      const edit = isUndo && sides.wanted === null ? null : editOf(sides, skipped);
+      if (edit === null) return;
+      if (flags.onlyDeleted && edit.before !== undefined) skipped.add("that somebody wrote since", edit.key);
+      else await plan.add(edit);
+    }),
+  );
+  return { sources, compared, skipped };
 }

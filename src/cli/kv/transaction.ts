@@ -1,8 +1,8 @@
-import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { LIMITS } from "../../base/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
+import { decodeText } from "../../base/input/text-file.ts";
 import { reading } from "../../backup/files/local-files.ts";
 import { transactionCheck } from "../../api/transaction-request.ts";
 import type { RawClient } from "../../client/raw-client.ts";
@@ -26,8 +26,8 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const input = file === "-" ? standardInput("the transaction as JSON") : createReadStream(file);
   const bytes = await reading(file, () => readAll(input, MAX_BYTES));
   if (bytes === null) throw badRequest(`The transaction has more than ${MAX_BYTES} bytes.`);
-  if (!isUtf8(bytes)) throw badRequest('The transaction is not UTF-8. Write other bytes as {"base64": "…"}.');
-  const request = anyObject(parseJson(bytes), "The transaction");
+  const text = decodeText(bytes, file === "-" ? "Standard input" : file);
+  const request = anyObject(parseJson(text), "The transaction");
   await using raw = connectRaw(flags.endpoint);
   const outcome = await sendTransaction(raw, request, flags);
   const { transaction, repeated } = outcome;

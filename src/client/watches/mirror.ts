@@ -2,6 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { aFunction, badRequest, refuseSurplus } from "../../base/input/checks.ts";
 import type { CallOptions, OwnKeysOption } from "../options.ts";
 import type { Scope } from "../scope.ts";
+import type { Entry } from "../values/entry.ts";
 import { BYTES } from "../values/format.ts";
 import type { Change } from "./change.ts";
 import { Watch, type WatchedRevision } from "./watch.ts";
@@ -38,11 +39,15 @@ export interface Mirror<Value = string> extends ReadonlyMap<string, Value>, Disp
 
 const DELETED = Symbol("deleted");
 
+/** Chooses the entries of a mirror. A put of any other counts as a deletion. */
+export type Keeps = (entry: Entry<Uint8Array>) => boolean;
+
 /** Resolves once the mirror has all keys. */
 export async function startMirror<V>(
   scope: Scope<V>,
   range: unknown,
   options: CallOptions & OwnKeysOption,
+  keeps: Keeps = () => true,
 ): Promise<Mirror<V>> {
   const { signal } = options;
   const keys = scope.namespace.range(range, options);
@@ -51,6 +56,7 @@ export async function startMirror<V>(
   const mirror = new MirrorMap(
     scope,
     keys,
+    keeps,
     (continuity) =>
       new Watch({ ...scope, format: BYTES }, range, { ...options, current: true, previous: false }, continuity),
   );
@@ -64,6 +70,7 @@ export async function startMirror<V>(
 
 class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   readonly #scope: Scope<V>;
+  readonly #keeps: Keeps;
   readonly #watch: Watch<Uint8Array>;
   readonly #catchUp: CatchUp;
   readonly #loaded: Promise<void>;
@@ -74,11 +81,12 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   #failure: SynodError | null = null;
   #revision = 0;
 
-  constructor(scope: Scope<V>, keys: KeyRange, watch: (continuity: Continuity) => Watch<Uint8Array>) {
+  constructor(scope: Scope<V>, keys: KeyRange, keeps: Keeps, watch: (continuity: Continuity) => Watch<Uint8Array>) {
     super();
     let onLoaded: () => void;
     this.#loaded = new Promise((resolve) => (onLoaded = resolve));
     this.#scope = scope;
+    this.#keeps = keeps;
     this.#catchUp = new CatchUp(scope, keys);
     this.#watch = watch({
       // The watch begins again after each compaction. No caller could get its error then.
@@ -183,7 +191,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   #decode(change: Change<Uint8Array>): V | typeof DELETED {
     const { format } = this.#scope;
     this.#wrong.delete(change.key);
-    if (change.type === "delete") return DELETED;
+    if (change.type === "delete" || !this.#keeps(change)) return DELETED;
     try {
       return format.decode(change.value, change.key);
     } catch (error) {

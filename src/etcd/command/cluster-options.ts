@@ -46,6 +46,11 @@ function initialCluster(given: Given, name: string): Map<string, string[]> {
   const members = listedMembers(given);
   const advertised = ownPeerUrls(given, name);
   const listed = members.get(name) ?? advertised;
+  // Several URLs under one name are more often several members with the same --name. Each would start its own cluster.
+  if (listed.length > (given.list("initial-advertise-peer-urls")?.length ?? 1))
+    throw badRequest(
+      `--initial-cluster has the name ${name} at ${listed.join()}. Give each member its own --name. If all these URLs lead to this member, list them in --initial-advertise-peer-urls.`,
+    );
   // Differing URLs only cause a warning, because two host names can lead to one host.
   if (listed.toSorted().join() !== advertised.toSorted().join())
     given.warnings.push(

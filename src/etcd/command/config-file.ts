@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
-import { loadAll } from "js-yaml";
+import { FAILSAFE_SCHEMA, load, loadAll, mergeTag, nullCoreTag, YAML11_SCHEMA } from "js-yaml";
+import { decodeText } from "../../base/input/text-file.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { findOption, Given, misspelledSecurity, suggestion } from "./given-options.ts";
 import { isAboutSecurity } from "./option.ts";
@@ -15,10 +16,10 @@ const SECTIONS = new Map<string, (key: string) => string>([
 /** Matches the nested sections of etcd's configuration file, such as `discovery-config.client.auth`. */
 const SUBSECTION = /^discovery-config\.client(\.secure|\.auth)?$/;
 
-/**
- * The keys for root's password, which are read strictly. Skipping an empty password would leave the port open, and YAML
- * would turn the password 1.10 into 1.1.
- */
+/** Keeps each value as it was typed. The usual schemas would turn the name 01 into 1, and the directory 3.10 into 3.1. */
+const AS_TYPED = FAILSAFE_SCHEMA.withTags(nullCoreTag, mergeTag);
+
+/** The keys for root's password, which are read strictly. Skipping an empty password would leave the port open. */
 const ROOT_PASSWORD = /^root-password/i;
 
 /** Reads etcd's YAML file. etcd skips unknown keys. Here, one that may be about security is an error. */
@@ -48,13 +49,15 @@ function mayProtect(key: string, value: unknown): boolean {
 function parseYaml(path: string): unknown {
   try {
     // Indent closing brackets. etcd's sample file puts one in the same column as its key, which strict YAML refuses.
-    const text = readFileSync(path, "utf8").replaceAll(/^ *[\]}]/gm, " $&");
-    const documents = loadAll(text).filter((document) => document !== null);
+    const text = decodeText(readFileSync(path), "it").replaceAll(/^ *[\]}]/gm, " $&");
+    const documents = loadAll(text, { schema: AS_TYPED }).filter((document) => document !== null);
     if (documents.length > 1) throw new Error("it has several YAML documents");
     return documents[0] ?? {};
   } catch (error) {
     // Show only the error's first line, because the others quote the file, which can hold a password.
-    throw badRequest(`Cannot read the configuration file ${path}: ${(error as Error).message.split("\n")[0]}.`);
+    throw badRequest(
+      `Cannot read the configuration file ${path}: ${(error as Error).message.replace(/\.?(\n.*)?$/s, "")}.`,
+    );
   }
 }
 
@@ -84,7 +87,8 @@ function add(given: Given, flag: string, value: unknown, source: string): void {
 function asFlagValue(name: OptionName, value: unknown): string {
   const { kind } = OPTIONS[name];
   const text = String(value);
-  if (kind === "duration" && typeof value === "number") return `${text}ns`;
-  // Accept words such as "yes" and "off" as booleans, because etcd reads YAML 1.1, which allows them.
-  return kind === "boolean" ? text.replace(/^(y|yes|on)$/i, "true").replace(/^(n|no|off)$/i, "false") : text;
+  if (kind === "text" || typeof kind !== "string" || !/^[\w.+-]*\w$/.test(text)) return text;
+  // etcd reads YAML 1.1, in which "yes" and "off" are booleans, and a duration without a unit is in nanoseconds.
+  const typed = load(text, { schema: YAML11_SCHEMA });
+  return kind === "duration" && typeof typed === "number" ? `${typed}ns` : String(typed);
 }

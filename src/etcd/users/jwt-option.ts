@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { base64url, errors, jwtVerify } from "jose";
+import { readText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { parseDuration } from "../../base/input/go-duration.ts";
 import type { JwtSettings } from "./signed-tokens.ts";
@@ -34,12 +35,14 @@ async function readKeys(
   privateFile: string | undefined,
   publicFile: string | undefined,
 ): Promise<Pick<JwtSettings, "signingKey" | "verifyingKey">> {
-  const secret = privateFile === undefined ? null : await readFile(privateFile);
   if (algorithm.startsWith("HS")) {
+    // This file is no text: as in etcd, each of its bytes is part of the key.
+    const secret = privateFile === undefined ? null : await readFile(privateFile);
     if (secret === null || secret.toString().trim() === "") throw new Error("priv-key is missing or empty");
     return { signingKey: createSecretKey(secret), verifyingKey: createSecretKey(secret) };
   }
-  const pem = publicFile === undefined ? secret : await readFile(publicFile);
+  const secret = privateFile === undefined ? null : await readText(privateFile);
+  const pem = publicFile === undefined ? secret : await readText(publicFile);
   if (pem === null) throw new Error("it needs pub-key or priv-key");
   const verifyingKey = createPublicKey(pem);
   if (secret !== null && !createPublicKey(secret).equals(verifyingKey)) throw new Error("the two keys do not match");

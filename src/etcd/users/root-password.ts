@@ -1,7 +1,7 @@
-import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { decodeText } from "../../base/input/text-file.ts";
 import type { Service, WriteOutcome } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { object, text } from "../../base/input/checks.ts";
@@ -197,7 +197,7 @@ export async function readRootPassword(file: string): Promise<string> {
       throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the root password from ${file} (${code}).`);
     },
   );
-  const password = isUtf8(bytes) ? bytes.toString().replace(/[\r\n]+$/, "") : "";
+  const password = decodeText(bytes, file).replace(/[\r\n]+$/, "");
   checkRootPassword(password);
   return password;
 }

@@ -1,6 +1,6 @@
-import { isUtf8 } from "node:buffer";
 import { lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { decodeText } from "../../base/input/text-file.ts";
 import { fileFingerprint } from "./access-file.ts";
 
 /** A file that is reloaded periodically. If it breaks or disappears, its last good content stays in use. */
@@ -68,10 +68,7 @@ export class LastGoodFile<T> {
     const found = await stat(path);
     if (!found.isFile() || found.size > this.#maxBytes)
       throw new Error(`${this.#name} must be a file of at most ${this.#maxBytes / 1024} KiB.`);
-    const bytes = await readFile(path);
-    // Refuse invalid UTF-8. Decoding would turn it into U+FFFD, so an access rule's prefix would cover the wrong keys.
-    if (this.#name.endsWith(".json") && !isUtf8(bytes)) throw new Error(`${this.#name} is not UTF-8.`);
-    return bytes.toString();
+    return decodeText(await readFile(path), this.#name);
   }
 }
 

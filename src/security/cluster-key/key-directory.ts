@@ -1,5 +1,6 @@
-import { constants, lstat, readFile, stat } from "node:fs/promises";
+import { constants, lstat, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { readText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Key, parseKey } from "./key.ts";
 import { KeyRing } from "./key-ring.ts";
@@ -28,7 +29,7 @@ export async function followKeyDir(directory: string): Promise<KeyRing> {
 async function readKey(path: string): Promise<Key | null> {
   let text: string;
   try {
-    text = await readFile(path, "utf8");
+    text = await readText(path);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     // A dangling link is a corrupt key, not a missing one.

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { decodeText, readText } from "../../base/input/text-file.ts";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
@@ -51,7 +51,7 @@ export function chooseCredentials(option: Credentials | false | undefined): AnyC
 export function endpointsIn(credentials: AnyCredentials | undefined): string | undefined {
   if (typeof credentials !== "string") return undefined;
   const path = join(credentials, "url");
-  return existsSync(path) ? readFileSync(path, "utf8").trim() : undefined;
+  return existsSync(path) ? decodeText(readFileSync(path), path).trim() : undefined;
 }
 
 /** Reads the current CA and token. Throws `SYNOD_ERR_UNAUTHENTICATED`, whose message never includes the token. */
@@ -68,11 +68,12 @@ export async function loadCredentials(
     return { ...given, token };
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", `Cannot load the credentials: ${why}.`);
+    throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", `Cannot load the credentials: ${why.replace(/\.$/, "")}.`);
   }
 }
 
 async function readDirectory(directory: string): Promise<TokenCredentials> {
-  const [ca, token] = await Promise.all(["ca.crt", "token"].map((name) => readFile(join(directory, name), "utf8")));
+  const [ca, token] = await Promise.all(["ca.crt", "token"].map((name) => readText(join(directory, name))));
+  if (!ca?.includes("CERTIFICATE-----")) throw new Error(`${join(directory, "ca.crt")} has no certificate in PEM`);
   return { ca, token };
 }

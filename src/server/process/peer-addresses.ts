@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readText } from "../../base/input/text-file.ts";
 import { parseJson } from "../../base/input/json.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
@@ -52,7 +52,7 @@ export class PeerAddresses {
 
   async #listed(name: string): Promise<string | null> {
     if (this.#peersFile === undefined) return null;
-    const addresses = parseJson(await readFile(this.#peersFile, "utf8"));
+    const addresses = parseJson(await readText(this.#peersFile));
     const known =
       typeof addresses === "object" && addresses !== null ? (addresses as Record<string, unknown>)[name] : undefined;
     return typeof known === "string" ? known : null;

@@ -39,14 +39,27 @@ it("shows the difference, reverts any bytes, and undoes that without the history
   const line = `synod kv revert p/ --revision ${revision}`;
 
   const preview = await person.run(line, 1);
-  expect(preview).toContain(String.raw`It brings back 3 keys:
-  + "p/\u001b[2J"  "\u009b\n"
-  + "p/empty"  ""
-  + "base64:cC//"  (${MAX_VALUE_BYTES} bytes)
-It overwrites 1 key:
-  ~ "p/long"  "xxxxxxxxxxnew" (part of 103 bytes) -> "xxxxxxxxxxold" (part of 103 bytes)
-It deletes 1 key that did not exist then:
-  - "p/new"  "1"`);
+  expect(preview).toContain(String.raw`+++ b/p/\x1b[2J
+@@ -0,0 +1,1 @@
++\u{9b}
+--- /dev/null
++++ b/p/empty
+--- a/p/long
++++ b/p/long
+@@ -1,1 +1,1 @@
+-${long}new
+\ No newline at end of file
++${long}old
+\ No newline at end of file
+--- a/p/new
++++ /dev/null
+@@ -1,1 +0,0 @@
+-1
+\ No newline at end of file
+--- /dev/null
++++ b/base64:cC//
+Binary values differ: 0 → ${MAX_VALUE_BYTES} bytes
+`);
   expect(preview).toContain("again with --yes");
   await person.answer(line, undefined, 1, "n");
   expect(await pairs()).toEqual(after);
@@ -71,7 +84,7 @@ it.each(["p/", "it's $HOME/", "-\u001B\n'\\/"])("a delete of %j prints the comma
   const output = await person.run(`synod --endpoint ${url} kv del --prefix -- ${shellWord(prefix)}`);
   expect(output).not.toContain("\u001B");
   await client.put(`${prefix}b`, "2");
-  expect(await person.run(`${undoLines(output)[0]}`)).toContain("It leaves 1 key alone");
+  expect(await person.run(`${undoLines(output)[0]}`)).toContain("It skips 1 key that somebody wrote since");
   expect(await pairs()).toEqual([
     [`${prefix}a`, "31"],
     [`${prefix}b`, "32"],
@@ -105,7 +118,7 @@ it("leaves locks, scheduled jobs and leased keys alone, in both directions", asy
   expect(held.map(({ key }) => key)).toContain("nightly.last-tick~synod");
   const output = await person.run(`synod kv revert "" --all-keys --yes --revision ${empty} --limit 100`);
   expect(output).toContain(`It skips ${held.length} keys`);
-  expect(output).toContain('! "leased-later"  "2" -> "1"');
+  expect(output).toContain('"leased-later"');
   expect(await entries()).toEqual(held);
 
   await client.delete({ allKeys: true }, { ownKeys: true });
@@ -124,11 +137,11 @@ it.each([
   await client.delete({ prefix: "p/" });
   await client.put("p/10148", "");
   const output = await person.answer(line, () => write().then(compact), 21);
-  expect(output).toContain(`Somebody ${verb} "${key}" after the preview`);
+  expect(output).toContain(`Somebody ${verb} "${key}" after the comparison`);
   expect(undoLines(output)).toEqual([expect.not.stringContaining("--yes")]);
-  expect(output).toContain("stopped after 100 of 150 keys");
+  expect(output).toContain("stopped after 128 of 150 keys");
   expect((await client.get(key))?.value).toBe(verb === "deleted" ? undefined : "theirs");
-  expect(await person.run(`${line} --yes`)).toContain("Reverted 50 keys.");
+  expect(await person.run(`${line} --yes`)).toContain("Reverted 22 keys.");
   expect(await pairs()).toEqual(before);
 });
 
@@ -139,7 +152,7 @@ it("undoes only the keys that a stopped revert has written", async () => {
   await client.delete({ prefix: "p/" });
   await client.put("p/new", "the revert deletes this first");
   const output = await person.answer(line, () => client.put("p/10149", "theirs"), 21);
-  expect(await person.run(`${undoLines(output)[0]} --yes`)).toContain("Reverted 101 keys.");
+  expect(await person.run(`${undoLines(output)[0]} --yes`)).toContain("Reverted 129 keys.");
   expect((await entries()).map(({ key }) => key)).toEqual(["p/10149", "p/new"]);
 });
 

@@ -1,0 +1,121 @@
+import { isUtf8 } from "node:buffer";
+import { randomUUID } from "node:crypto";
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import { printableJson, quoteBytes } from "../../base/text/printable.ts";
+import { MAX_KEY_BYTES } from "../../store/limits.ts";
+
+export const HIDDEN = "whose names begin with a dot";
+
+const MAX_NAME_BYTES = 255;
+const UNFIT_NAME = /^\.{0,2}$|\0/;
+const UNFIT_ON_WINDOWS = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/iu;
+
+/**
+ * A directory with one file for each key of a prefix. A file's name is the rest of its key, with slashes on every
+ * system. No method follows a link inside the directory.
+ */
+export class KeyDirectory {
+  readonly prefix: Buffer;
+  readonly root: string;
+
+  /** The directory must exist. */
+  constructor(path: string, prefix: string) {
+    this.root = fs.realpathSync.native(path);
+    this.prefix = Buffer.from(prefix);
+  }
+
+  keyOf(name: string): Buffer {
+    return Buffer.concat([this.prefix, Buffer.from(name)]);
+  }
+
+  /** Whether a part of the key after the prefix begins with a dot, as `.git` does. */
+  isHidden(key: Uint8Array): boolean {
+    return /(^|\/)\.(?!\.?(\/|$))/.test(Buffer.from(key.subarray(this.prefix.length)).toString());
+  }
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if no file can have the key's name. */
+  nameOf(key: Uint8Array): string {
+    const rest = Buffer.from(key.subarray(this.prefix.length));
+    const isUnfit = (part: string): boolean =>
+      UNFIT_NAME.test(part) ||
+      Buffer.byteLength(part) > MAX_NAME_BYTES ||
+      (process.platform === "win32" && UNFIT_ON_WINDOWS.test(part));
+    if (isUtf8(rest) && !rest.toString().split("/").some(isUnfit)) return rest.toString();
+    throw badRequest(`The key ${quoteBytes(key)} cannot be the name of a file.`);
+  }
+
+  /** The names of everything but directories, sorted as their keys are. It does not look into a hidden directory. */
+  names(): string[] {
+    const within = (parent: string): string[] =>
+      fs.readdirSync(join(this.root, parent), { withFileTypes: true, encoding: "buffer" }).flatMap((entry) => {
+        const name = parent + entry.name.toString();
+        const isHidden = entry.name.toString().startsWith(".");
+        if (!isHidden && !isUtf8(entry.name)) throw this.#problem(name, "has a name that is not UTF-8");
+        return entry.isDirectory() && !isHidden ? within(`${name}/`) : name;
+      });
+    const names = within("").map((name) => Buffer.from(name));
+    return names.sort(Buffer.compare).map(String);
+  }
+
+  /** Describes the file, if it exists. Throws `SYNOD_ERR_BAD_REQUEST` if something else is in its way. */
+  check(name: string): fs.Stats | undefined {
+    let [found, path]: [fs.Stats | undefined, string] = [undefined, ""];
+    for (const part of name.split("/")) {
+      path = path === "" ? part : `${path}/${part}`;
+      const whole = join(this.root, path);
+      found = fs.lstatSync(whole, { throwIfNoEntry: false });
+      if (found === undefined) return undefined;
+      if (found.isSymbolicLink()) throw this.#problem(path, "is a link, and synod follows none");
+      if (path === name ? !found.isFile() : !found.isDirectory())
+        throw this.#problem(path, `must be a ${path === name ? "plain file" : `directory for ${printableJson(name)}`}`);
+      // On macOS and Windows, keys that differ only in case would otherwise share a file.
+      if (process.platform !== "linux" && fs.realpathSync.native(whole) !== whole)
+        throw this.#problem(path, "exists with another spelling");
+    }
+    return found;
+  }
+
+  /** Reads a file as a value. */
+  read(name: string): Buffer {
+    if (this.keyOf(name).length > MAX_KEY_BYTES) throw this.#problem(name, "has a path that is too long for a key");
+    if ((this.check(name)?.size ?? 0) > MAX_VALUE_BYTES)
+      throw this.#problem(name, `is larger than a value, which has at most ${MAX_VALUE_BYTES} bytes`);
+    return fs.readFileSync(join(this.root, name));
+  }
+
+  /** Replaces a file in one step, unless it has this content already. It keeps its permissions. */
+  write(name: string, content: Uint8Array): void {
+    const [found, path] = [this.check(name), join(this.root, name)];
+    if (found?.size === content.length && fs.readFileSync(path).equals(content)) return;
+    const partial = join(dirname(path), `.synod-${randomUUID()}.tmp`);
+    fs.mkdirSync(dirname(path), { recursive: true });
+    try {
+      fs.writeFileSync(partial, content, { flag: "wx", mode: found ? 0o600 : 0o666 });
+      if (found) fs.chmodSync(partial, found.mode & 0o777);
+      fs.renameSync(partial, path);
+    } catch (error) {
+      fs.rmSync(partial, { force: true });
+      throw error;
+    }
+  }
+
+  /** Deletes a file, and the directories that this leaves empty. */
+  remove(name: string): void {
+    if (this.check(name) === undefined) return;
+    fs.unlinkSync(join(this.root, name));
+    for (let parent = dirname(name); parent !== "." && this.#isEmpty(parent); parent = dirname(parent))
+      fs.rmdirSync(join(this.root, parent));
+  }
+
+  #isEmpty(name: string): boolean {
+    using directory = fs.opendirSync(join(this.root, name));
+    return directory.readSync() === null;
+  }
+
+  #problem(name: string, problem: string): Error {
+    return badRequest(`${printableJson(join(this.root, name))} ${problem}.`);
+  }
+}

@@ -1,0 +1,59 @@
+// The exports of Consul and etcd, which `synod kv import` takes too.
+import { keyOf, valueOf } from "../../api/bytes.ts";
+import { decodeBase64 } from "../../base/input/base64.ts";
+import {
+  anyObject,
+  anything,
+  badRequest,
+  type Check,
+  isPlainObject,
+  listOf,
+  mapped,
+  object,
+  text,
+  wrong,
+} from "../../base/input/checks.ts";
+
+export interface OtherPair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  /** The key is on a granted lease, so it belongs to a running process. */
+  readonly leased?: boolean;
+  /** The key comes from Consul, and had flags there. */
+  readonly hasFlags?: boolean;
+}
+
+const base64 = mapped(text, (encoded, path) => {
+  const bytes = decodeBase64(encoded);
+  if (bytes === null) throw wrong(path, "must be base64");
+  return bytes;
+});
+
+const consulEntry = object<{ key: string; value: Buffer; flags: unknown; namespace: unknown; partition: unknown }>(
+  { key: text, value: base64, flags: anything, namespace: anything, partition: anything },
+  ["key", "value", "flags"],
+);
+
+const consulExport: Check<OtherPair[]> = listOf(
+  mapped(consulEntry, ({ key, value, flags }) => ({ key: keyOf(key), value: valueOf(value), hasFlags: flags !== 0 })),
+);
+
+function etcdExport({ kvs = [], more }: Readonly<Record<string, unknown>>): OtherPair[] {
+  if (more === true) throw badRequest("It is incomplete: etcd had more keys. Run `etcdctl get` without --limit.");
+  const entries = listOf(anyObject)(kvs, "kvs");
+  // etcd leaves out an empty value, so one entry does not show whether the values were asked for.
+  if (entries.length > 0 && !entries.some((entry) => "value" in entry))
+    throw badRequest("No key has a value. Run `etcdctl get` without --keys-only.");
+  return entries.map(({ key, value = "", lease = 0 }, index) => ({
+    key: keyOf(base64(key, `kvs[${index}].key`)),
+    value: valueOf(base64(value, `kvs[${index}].value`)),
+    leased: Number(lease) !== 0,
+  }));
+}
+
+/** The keys in the JSON of `consul kv export` or `etcdctl get -w json`. Null for any other document. */
+export function pairsOfOthers(document: unknown): OtherPair[] | null {
+  if (isPlainObject(document)) return "header" in document || "kvs" in document ? etcdExport(document) : null;
+  const [first] = document as unknown[];
+  return first === undefined || (isPlainObject(first) && "flags" in first) ? consulExport(document, "list") : null;
+}

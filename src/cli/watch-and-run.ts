@@ -1,0 +1,101 @@
+// `synod watch` with a command or a directory.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync } from "node:fs";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { DirectoryCopy } from "../backup/apply/directory-copy.ts";
+import { KeyDirectory } from "../backup/apply/key-directory.ts";
+import { toJson } from "../backup/export/format.ts";
+import { writing } from "../backup/files/local-files.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { hasControllingTerminal } from "../base/system/nohup.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { printable } from "../base/text/printable.ts";
+import { pause, toMs } from "../base/time/clock.ts";
+import type { RawClient } from "../client/raw-client.ts";
+import { rootScope } from "../client/scope.ts";
+import { untilSuccess } from "../client/until-success.ts";
+import { BYTES } from "../client/values/format.ts";
+import { keyBytes } from "../client/values/key-text.ts";
+import { type Keeps, startMirror } from "../client/watches/mirror.ts";
+import { commandEnvironment } from "./child-command/environment.ts";
+import { exitCodeOf, onStopSignal, signalProcess } from "./child-command/signals.ts";
+import { printNotice } from "./output.ts";
+
+/** Changes that never pause delay a run by at most this many times --debounce. */
+const MAX_DELAYS = 10;
+const SKIPS = "synod: --dir skips synod's own keys, keys with a lease or a TTL, and names that begin with a dot.\n";
+
+export interface RunFlags {
+  readonly dir?: string;
+  readonly debounce: number;
+}
+
+/** At the start and after each burst of changes, updates the directory and then runs the command. */
+export async function watchAndRun(
+  client: RawClient,
+  prefix: string,
+  command: readonly string[],
+  { dir, debounce }: RunFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const { copy, keeps } = dir === undefined ? {} : await writing(`to ${dir}`, async () => openCopy(dir, prefix));
+  const scope = { ...rootScope(client), format: BYTES };
+  using mirror = await untilSuccess({ clock: systemClock, signal }, () => startMirror(scope, prefix, {}, keeps));
+  let [changed, changedMs, woken] = [new Set(mirror.keys()), 0, new AbortController()];
+  mirror.onChange((keys) => {
+    for (const key of keys) changed.add(key);
+    changedMs = performance.now();
+    woken.abort();
+  });
+  for (;;) {
+    // Take the directory's content and the command's input in one turn of the event loop, so both have one revision.
+    const updated = writing(`to ${dir}`, async () => copy?.update(mirror, changed));
+    const input = inputOf(mirror.revision, [...changed], command.length > 0 ? [...mirror] : []);
+    [changed, woken] = [new Set(), new AbortController()];
+    await updated;
+    if (command.length > 0 && !signal.aborted) await run(command, input);
+    await pause(systemClock, Infinity, AbortSignal.any([signal, woken.signal]));
+    const lastMs = performance.now() + MAX_DELAYS * toMs(debounce);
+    const leftMs = (): number => Math.min(changedMs + toMs(debounce), lastMs) - performance.now();
+    while (leftMs() > 0 && !signal.aborted) await pause(systemClock, leftMs(), signal);
+    if (signal.aborted) return;
+  }
+}
+
+function openCopy(path: string, prefix: string): { copy: DirectoryCopy; keeps: Keeps } {
+  mkdirSync(path, { recursive: true });
+  const directory = new KeyDirectory(path, prefix);
+  printNotice(SKIPS);
+  return {
+    copy: new DirectoryCopy(directory, ({ message }) => printNotice(`synod: a key has no file. ${message}\n`)),
+    keeps: ({ key, lease }) => lease === null && !directory.isHidden(keyBytes(key, "key")),
+  };
+}
+
+/** One JSON document, in parts that are made only as fast as the command reads them. */
+function* inputOf(revision: number, changed: string[], entries: [string, Uint8Array][]): Generator<string, void> {
+  yield `{"revision":${revision},"changed":${JSON.stringify(changed)},"keys":{`;
+  for (const [index, [key, value]] of entries.entries())
+    yield `${index > 0 ? "," : ""}${JSON.stringify(key)}:${JSON.stringify(toJson(value))}`;
+  yield "}}\n";
+}
+
+/** Runs the command to its end, and passes stop signals on. Throws if it cannot be started. */
+async function run([program = "", ...args]: readonly string[], input: Iterable<string>): Promise<void> {
+  // Without a terminal, give the command a process group, so that a signal reaches its children too.
+  const detached = process.platform !== "win32" && !hasControllingTerminal();
+  const child = spawn(program, args, { env: commandEnvironment(), detached, stdio: ["pipe", "inherit", "inherit"] });
+  const forget = onStopSignal((name) => {
+    // A terminal has sent Ctrl-C to the command already.
+    if (detached || name !== "SIGINT") signalProcess((detached ? -1 : 1) * Number(child.pid), name);
+  });
+  // A command need not read its input.
+  pipeline(Readable.from(input), child.stdin).catch(() => {});
+  const [code, name] = await once(child, "exit")
+    .catch(({ message }: Error) => Promise.reject(badRequest(`Cannot run ${program}: ${message}.`)))
+    .finally(forget);
+  if (code !== 0)
+    printNotice(`synod: ${printable(program)} has failed with the exit code ${code ?? exitCodeOf(name)}.\n`);
+}
