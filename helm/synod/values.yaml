@@ -28,7 +28,7 @@ image:
   registry: ""
   # If it includes a registry, that registry is used.
   repository: synod
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. Quote it, or use --set-string, so that it stays text.
   tag: ""
   # Takes precedence over the tag, for example sha256:0123…
   digest: ""

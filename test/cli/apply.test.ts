@@ -1,8 +1,10 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { Person } from "../backup/revert/person.ts";
 import { start } from "../client/start.ts";
 
@@ -16,7 +18,7 @@ async function atWork(keys: Record<string, string | Buffer>, files: Record<strin
     fs.mkdirSync(dirname(path(name)), { recursive: true });
     fs.writeFileSync(path(name), content);
   }
-  const items = async () => (await client.range("")).items;
+  const items = () => Readable.from(client.list("")).toArray();
   const content = async () => Object.fromEntries((await items()).map(({ key, value }) => [key, value]));
   const revisions = async () => new Set((await items()).map(({ modRevision }) => modRevision)).size;
   return { client, service, person, path, content, revisions };
@@ -191,9 +193,10 @@ it("keeps a large plan in a temporary file", async () => {
   const files = numbered(20, "\0".repeat(1_000_000));
   const { person, path } = await atWork({}, files);
   expect(await person.run("synod kv apply p/ d --yes", 1)).toContain("see TMPDIR");
-  await person.run("env TMPDIR=. synod kv apply p/ d --yes");
+  await person.run("env TMPDIR=. synod kv apply p/ d --dry-run");
+  await person.run("env SYNOD_REVERT_DIR=volume synod kv apply p/ d --yes");
   await person.run("synod kv diff p/ d");
-  expect(fs.readdirSync(path(".."))).toEqual(["d", "synod"]);
+  expect([fs.readdirSync(path("..")), fs.readdirSync(path("../volume"))]).toEqual([["d", "synod", "volume"], []]);
 });
 
 it("an import reads by pages, needs no disk for its input, and refuses a repeated key", async () => {
@@ -210,4 +213,17 @@ it("an import finds the keys that lie far apart in the cluster", async () => {
   const file = '{"key":"k9","value":"9"}{"key":"k0","value":"0"}{"exportedKeys":2,"revision":1}';
   const { person } = await atWork(numbered(10), { file });
   expect(await person.run("synod kv import d/file")).toBe("Imported 0 keys. Found 2 with that value already.\n");
+});
+
+it("on a full cluster, a revert deletes first, and an apply changes nothing", async () => {
+  const { client, service, person, content } = await atWork({ "p/a": "good" }, { a: "good" });
+  await client.transaction({ then: ["p/a", "p/filler"].map((put) => ({ put, value: "bad" })) });
+  const write = service.write.bind(service);
+  service.write = (command, done) => {
+    if (service.state.counts.keys < 2 || !Buffer.from(command).includes("good")) return write(command, done);
+    done(new SynodError("SYNOD_ERR_NO_SPACE"));
+  };
+  expect(await person.run("synod kv apply p/ d --prune --yes", 1)).toMatch(/NO_SPACE.*\n.*after 0 of 2/);
+  expect(await person.run("synod kv revert p/ --revision 2 --yes")).toContain("so this deletes first");
+  expect(await content()).toEqual({ "p/a": "good" });
 });

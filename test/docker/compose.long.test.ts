@@ -61,13 +61,17 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
     ["backup save x.backup", "kubectl exec POD -- synod backup save - >"],
     ["backup check -", "(see --scratch)"],
     ["backup restore - --name a --data d --peers a=a:1", "Choose a directory"],
-    ["kv import", "with --kubernetes NAME"],
     ["kv revert p/ --revision 1 --directory d", "with --kubernetes NAME"],
     ["chaos --yes", "with --report"],
     ["dev", "with --data"],
   ])("says what to do if `synod %s` meets a read-only root", async (words, cure) => {
     const refusal = await inDeploy(`! ${LIKE_A_POD} synod ${words} < synod.backup 2>&1`);
     expect(refusal).toContain(cure);
+  });
+
+  it("imports from standard input under a read-only root", async () => {
+    const file = '{"key":"imported","value":"1"}{"exportedKeys":1,"revision":1}';
+    expect(await inDeploy(`echo '${file}' | ${LIKE_A_POD} synod kv import -`)).toContain("Imported 1 key.");
   });
 
   it("serves while a member is killed, and takes it back", async () => {

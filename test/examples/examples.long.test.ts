@@ -1,7 +1,8 @@
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Scratch } from "../harness/program.ts";
@@ -36,7 +37,7 @@ it("every example says how to run it on Kubernetes", () => {
   expect(examples.length).toBeGreaterThan(0);
   for (const { name } of examples) {
     // These need packages that the image of synod does not have.
-    if (["billing-service", "scheduled-job"].includes(name)) continue;
+    if (["billing-service", "reload-nginx", "scheduled-job"].includes(name)) continue;
     expect(commandsOf(name)).toContain(`kubectl apply -k examples/${name}`);
     expect(existsSync(join(REPOSITORY, "examples", name, "kustomization.yaml"))).toBe(true);
   }
@@ -137,6 +138,35 @@ it("follow-configuration: sees each change, also after the leader of the cluster
   expect(await type(put.replace("green", "red")).ended).toBe(0);
   await follower.says(/red/);
   await cluster.restart(name);
+});
+
+const NGINX = findTool("nginx");
+
+it.skipIf(NGINX === null)("reload-nginx: serves each good configuration (needs nginx)", async () => {
+  const [home, config, [port]] = [scratch.directory(), scratch.directory(), await freePorts(1)];
+  const [apply = "", watch = "", stop = ""] = commandsOf("reload-nginx").map((line) => line.replaceAll("$HOME", home));
+  const site = readFileSync(join(REPOSITORY, "examples/reload-nginx/config/site.conf"), "utf8").replace(
+    "8080",
+    `${port}`,
+  );
+  const deploy = async (text: string): Promise<void> => {
+    writeFileSync(join(config, "site.conf"), text);
+    expect(await type(apply.replace("examples/reload-nginx/config", config)).ended).toBe(0);
+  };
+  const served = () =>
+    fetch(`http://127.0.0.1:${port}`, { headers: { connection: "close" } }).then((answer) => answer.text());
+  await deploy(site);
+  const watcher = type(watch, { PATH: dirname(`${NGINX}`) + delimiter + process.env["PATH"] });
+  try {
+    await expect.poll(served).toBe("hello\n");
+    await deploy("broken");
+    await watcher.says(/has failed/);
+    expect(await served()).toBe("hello\n");
+    await deploy(site.replace("hello", "bye"));
+    await expect.poll(served).toBe("bye\n");
+  } finally {
+    expect(await type(stop).ended).toBe(0);
+  }
 });
 
 it("register-instances: an instance that dies vanishes", async () => {

@@ -1,7 +1,8 @@
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { build } from "vite";
 import synod from "../../package.json" with { type: "json" };
+import { licenseFiles } from "../bundle/licenses.mjs";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
@@ -58,10 +59,11 @@ export function packClient(destination: string): Promise<string> {
 async function writeCode(outDir: string): Promise<void> {
   // Editors read the doc comments from index.d.ts, so the two bundles need no copies of them.
   const shared = { paths: { ws: "./ws.cjs" }, comments: { jsdoc: false } };
-  await build({
+  const outputs = await build({
     root: ROOT,
     configFile: false,
     logLevel: "error",
+    ssr: { noExternal: true },
     build: {
       ssr: "src/index.ts",
       target: "node20",
@@ -77,6 +79,11 @@ async function writeCode(outDir: string): Promise<void> {
       },
     },
   });
+  const chunks = [outputs].flat().flatMap((each) => ("output" in each ? each.output : []));
+  for (const [name, text] of licenseFiles(chunks.flatMap((chunk) => (chunk.type === "chunk" ? chunk.moduleIds : [])))) {
+    await mkdir(dirname(join(outDir, name)), { recursive: true });
+    await writeFile(join(outDir, name), text);
+  }
 }
 
 /** One file has the public types. All declaration files together would be larger than the code. */

@@ -3,7 +3,7 @@ import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
-import { writing } from "../files/local-files.ts";
+import { clientFiles, writing } from "../files/local-files.ts";
 
 /** A plan of up to this size needs no disk, so it also works in a container with a read-only root. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
@@ -47,8 +47,8 @@ export class Plan implements AsyncDisposable {
   #fileBytes = 0;
   #file: FileHandle | undefined;
 
-  /** A large plan goes to a file in `directory`, or in the system's directory for temporary files. */
-  constructor(directory?: string) {
+  /** A large plan goes to a file in `directory`. The image names one on the member's volume, as it has no other. */
+  constructor(directory = process.env["SYNOD_REVERT_DIR"]) {
     this.#directory = directory;
   }
 
@@ -72,6 +72,7 @@ export class Plan implements AsyncDisposable {
   #save(chunk: Buffer): Promise<Place> {
     const path = join(this.#directory ?? tmpdir(), `synod-plan-${randomUUID()}`);
     return writing(`a temporary file to ${this.#directory ?? `${tmpdir()} (see TMPDIR)`}`, async () => {
+      if (this.#directory !== undefined) await clientFiles.makeDirectory(this.#directory);
       this.#file ??= await open(path, "ax+", 0o600);
       await rm(path, { force: true });
       await this.#file.appendFile(chunk);
