@@ -7,6 +7,8 @@ import { bullets, code, page, prose, sentence } from "./markdown.ts";
 const INTRODUCTION = `\`synod COMMAND --help\` prints the same text. [The guide](../how-to/command-line.md) has examples.`;
 const CONVENTIONS = [
   "A `<duration>` is a number of seconds, or has a unit: `10`, `500ms`, `90s`, `5m`, `12h` or `30d`.",
+  "A `<time>` has a zone: `2026-01-31T12:00:00Z`, or `2026-01-31 21:00 +09:00`.",
+  "A text file is UTF-8, or UTF-16 with a byte order mark. Its lines can end as on Windows.",
   "An option with a unit in its name, such as `--heartbeat-ms`, takes a whole number.",
   "`--endpoint` and `--kubernetes` can come before or after the command.",
   "`--yes` skips a question. `--force` skips a safety check.",

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { decodeText } from "../../base/input/text-file.ts";
 import { isIP } from "node:net";
 import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
 import { issueClientCertificate, issueServerCertificate } from "../../security/certificates/issue-certificates.ts";
@@ -56,7 +57,15 @@ export async function clientCertificate(name: string, ca: ClusterCa, files: File
 }
 
 /** Reads the certificate from a cert-manager style Secret, or says why the Secret is unusable. */
-function readExternal(files: Files, host: string, nowMs: number): ServerCertificate | string {
+function readExternal(base64: Files, host: string, nowMs: number): ServerCertificate | string {
+  const files: Record<string, string> = {};
+  try {
+    // Other entries, such as a Java key store, need not be text.
+    for (const name of ["tls.crt", "tls.key", CA_FILE])
+      files[name] = decodeText(Buffer.from(base64[name] ?? "", "base64"), name);
+  } catch (error) {
+    return `cannot be read (${(error as Error).message})`;
+  }
   const pair = pairIn(files);
   if (pair === null) return "is missing, or has no tls.crt with a matching tls.key";
   const certificate = new X509Certificate(pair.cert);

@@ -24,7 +24,7 @@ export interface StoredCredentials {
   readonly key: Stored;
   /** The certificate Secret of each etcd client, with the client's name. */
   readonly etcdClients: readonly (readonly [string, Stored])[];
-  /** The Secret in `security.tlsSecret`. Empty if there is none. */
+  /** The entries of the Secret in `security.tlsSecret`, in base64. Empty if there is none. */
   readonly external: Files;
 }
 
@@ -66,7 +66,7 @@ export async function readCredentials(
     key: { ...kept(names.keySecret, keySecret, false), metadata: { name: names.keySecret, namespace } },
     connect,
     etcdClients,
-    external: filesOf(external),
+    external: external?.data ?? {},
   };
 }
 

@@ -1,6 +1,9 @@
 import { type DispatcherOptions, KubeConfig } from "@kubernetes/client-node";
+import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { delimiter, dirname } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { decodeText } from "../../base/input/text-file.ts";
 
 const NAMESPACE_FILE = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
 
@@ -14,6 +17,12 @@ const ANY_ANCHOR = { allowPartialTrustChain: true };
 
 /** A KubeConfig that, like kubectl, trusts the cluster's CA even if it is an intermediate CA. */
 class AnchoredKubeConfig extends KubeConfig {
+  /** The library itself reads only UTF-8, and PowerShell writes UTF-16. */
+  override loadFromFile(path: string): void {
+    this.loadFromString(decodeText(readFileSync(path), path));
+    this.makePathsAbsolute(dirname(path));
+  }
+
   override createDispatcherOptions(...given: Parameters<KubeConfig["createDispatcherOptions"]>): DispatcherOptions {
     const options = super.createDispatcherOptions(...given);
     // Always give the Kubernetes library an HTTP agent, because the global one can go through a proxy.
@@ -35,11 +44,19 @@ class AnchoredKubeConfig extends KubeConfig {
 export async function connectionFromEnvironment(context?: string): Promise<Connection> {
   const config = new AnchoredKubeConfig();
   const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined && process.env["KUBECONFIG"] === undefined;
+  const listed = (process.env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
   try {
     if (inPod) config.loadFromCluster();
-    else config.loadFromDefault();
+    else if (listed.length === 0) config.loadFromDefault();
+    for (const path of listed) {
+      const part = new AnchoredKubeConfig();
+      part.loadFromFile(path);
+      config.mergeConfig(part);
+    }
   } catch (error) {
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the kubeconfig: ${(error as Error).message}`);
+    // The further lines of a YAML error quote the file, which can hold tokens.
+    const [cause] = (error as Error).message.split("\n", 1);
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the kubeconfig: ${cause}`);
   }
   // Detect a missing kubeconfig by the placeholder context that the Kubernetes library makes up in that case.
   if (config.getCurrentContext() === "loaded-context" && config.getCurrentCluster()?.server === "http://localhost:8080")

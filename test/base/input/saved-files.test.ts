@@ -1,6 +1,6 @@
 // Every text file and every kind of typed value that synod reads, in the forms in which people save and type them.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseSince, timeOption } from "../../../src/cli/restore-point.ts";
 import { parseCount, parseEndpoints, parseHostNames, parseSeconds } from "../../../src/cli/value-parsers.ts";
@@ -34,13 +34,14 @@ const READERS: Record<string, [Record<string, string>, (path: (name?: string) =>
   "a member's key directory": [
     KEY_DIRECTORY,
     async (path) => {
-      const { access, problems } = await SecurityFiles.read(path());
+      const files = await SecurityFiles.read(path());
+      const { problems } = files.status();
       if (problems.length > 0) throw new Error(problems.join());
-      return access;
+      return files.access;
     },
   ],
   "the key directory of synod secure": [
-    KEY_DIRECTORY,
+    { ...KEY_DIRECTORY, "ca.pem": `${ca.key}${ca.cert}` },
     async (path) => {
       await addToken(path(), { name: "new", credentials: path("new"), rules: [{ token: "new", may: "read" }] });
       return [
@@ -80,12 +81,12 @@ const READERS: Record<string, [Record<string, string>, (path: (name?: string) =>
   ],
   "a kubeconfig": [
     {
-      config:
-        "current-context: c\nclusters: [{name: k, cluster: {server: 'https://k'}}]\ncontexts:\n- {name: c, context: {cluster: k, namespace: team}}\n",
+      first: "clusters: [{name: k, cluster: {server: 'https://k'}}]\n",
+      config: "current-context: c\ncontexts:\n- {name: c, context: {cluster: k, namespace: team}}\n",
     },
     async (path) => {
       onTestFinished(() => void vi.unstubAllEnvs());
-      vi.stubEnv("KUBECONFIG", path("config"));
+      vi.stubEnv("KUBECONFIG", [path("first"), path("config")].join(delimiter));
       return (await connectionFromEnvironment()).namespace;
     },
   ],

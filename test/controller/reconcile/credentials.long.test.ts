@@ -7,6 +7,7 @@ import { createCa, issueServerCertificate } from "../../../src/security/certific
 import { certificatesIn, joinPem } from "../../../src/security/certificates/pem.ts";
 import { type Files, filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
 import type { AccessRuleSpec, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import { SAVED_AS } from "../../base/input/saved-as.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./fixture.ts";
 
 const SECRETS = `${CORE}/secrets`;
@@ -215,6 +216,25 @@ describe("the credentials of a cluster", () => {
       expect(signers()).toEqual([false, true]);
     }
     expect(secure()).toMatchObject({ status: "False", reason: "CredentialsUnusable" });
+  });
+
+  it("read a tlsSecret however its files were saved, beside entries that are no text", async () => {
+    const now = fixture.clock.wallMs();
+    const ca = await createCa("company", { now });
+    setSpec({ security: { tlsSecret: "issued" } });
+    for (const [way, save] of Object.entries(SAVED_AS)) {
+      const { cert, key } = await issueServerCertificate(ca, ["x.n.svc"], { now });
+      const saved = (text: string) => save(text).toString("base64");
+      const data = {
+        "tls.crt": saved(cert),
+        "tls.key": saved(key),
+        "ca.crt": saved(ca.cert),
+        "keystore.jks": "/u3+7Q==",
+      };
+      fixture.server.put(SECRETS, { kind: "Secret", metadata: { name: "issued" }, data } as KubernetesObject);
+      await pass();
+      expect(served().fingerprint, way).toBe(new X509Certificate(cert).fingerprint);
+    }
   });
 
   it("leave somebody else's Secret alone, and still revoke permissions", async () => {

@@ -12,6 +12,7 @@ const LASTING = [
   { command: /elect .*I lead/, shows: /I lead/ },
   { command: /whileLeading.*sends invoice/s, shows: /sends invoice 1/ },
   { command: /watch.*config/, shows: /config\/new/, probe: "synod kv put config/new 1" },
+  { command: /watch.*echo reload/, shows: /^reload/m },
   { command: /backup run/, shows: /Saved and checked/ },
   { command: /^synod node .*:7499/, shows: /"ready":true/, probe: "curl -s http://127.0.0.1:7499/readyz" },
 ];
@@ -21,7 +22,9 @@ const LAST = ["docs/how-to/etcd.md", "docs/tutorials/first-cluster.md"];
 const PAGES = findSnippets().sort((a, b) => LAST.indexOf(a.page) - LAST.indexOf(b.page));
 
 it("finds the pages with snippets", () => {
-  const known = ["backups", "command-line", "coordination", "etcd"].map((name) => `docs/how-to/${name}.md`);
+  const known = ["backups", "command-line", "configuration", "coordination", "etcd"].map(
+    (name) => `docs/how-to/${name}.md`,
+  );
   expect(PAGES.map(({ page }) => page)).toEqual(
     expect.arrayContaining(["README.md", "docs/tutorials/first-cluster.md", ...known]),
   );
