@@ -51,8 +51,8 @@ function isValueOrDecodeError(decode: () => unknown): void {
 }
 
 describe("requests", () => {
-  it("survive encoding and decoding, several in one message", () => {
-    fc.assert(
+  it("survive encoding and decoding, several in one message", async () => {
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 8 }), (requests) => {
         const writer = new ByteWriter();
         for (const item of requests) writeRequest(writer, item);
@@ -61,16 +61,16 @@ describe("requests", () => {
     );
   });
 
-  it("decode from any bytes or fail with a clear error", () => {
-    fc.assert(
+  it("decode from any bytes or fail with a clear error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (message) =>
         isValueOrDecodeError(() => decodeAll(message, readRequest)),
       ),
     );
   });
 
-  it("decode or fail with a clear error after any corruption of a message", () => {
-    fc.assert(
+  it("decode or fail with a clear error after any corruption of a message", async () => {
+    await fc.assert(
       fc.property(request, fc.nat(), fc.nat(255), fc.nat(), (item, at, byte, length) => {
         const writer = new ByteWriter();
         writeRequest(writer, item);
@@ -83,8 +83,8 @@ describe("requests", () => {
 });
 
 describe("replies", () => {
-  it("survive encoding and decoding, several in one message", () => {
-    fc.assert(
+  it("survive encoding and decoding, several in one message", async () => {
+    await fc.assert(
       fc.property(fc.array(reply, { maxLength: 8 }), (replies) => {
         const writer = new ByteWriter();
         for (const item of replies) writeReply(writer, item);
@@ -98,16 +98,16 @@ describe("replies", () => {
     );
   });
 
-  it("decode from any bytes or fail with a clear error", () => {
-    fc.assert(
+  it("decode from any bytes or fail with a clear error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (message) =>
         isValueOrDecodeError(() => decodeAll(message, readReply)),
       ),
     );
   });
 
-  it("decode or fail with a clear error after any corruption of a message", () => {
-    fc.assert(
+  it("decode or fail with a clear error after any corruption of a message", async () => {
+    await fc.assert(
       fc.property(reply, fc.nat(), fc.nat(255), (item, at, byte) => {
         const writer = new ByteWriter();
         writeReply(writer, item);

@@ -74,12 +74,12 @@ function decode<T>(message: Uint8Array, read: (reader: ByteReader) => T): T {
   return item;
 }
 
-test("requests for watches survive encoding and decoding", () => {
-  fc.assert(fc.property(request, (item) => void expect(decode(encodeRequest(item), readRequest)).toEqual(item)));
+test("requests for watches survive encoding and decoding", async () => {
+  await fc.assert(fc.property(request, (item) => void expect(decode(encodeRequest(item), readRequest)).toEqual(item)));
 });
 
-test("replies to watches survive encoding and decoding", () => {
-  fc.assert(fc.property(reply, (item) => void expect(decode(encodeReply(item), readReply)).toEqual(item)));
+test("replies to watches survive encoding and decoding", async () => {
+  await fc.assert(fc.property(reply, (item) => void expect(decode(encodeReply(item), readReply)).toEqual(item)));
 });
 
 test("changes can be sent without the previous records", () => {
@@ -91,12 +91,12 @@ test("changes can be sent without the previous records", () => {
   expect(decode(writer.finish(), readReply)).toMatchObject({ batch: { changes: [{ revision: 3, previous: null }] } });
 });
 
-test("a corrupt message is decoded or refused with a clear error", () => {
+test("a corrupt message is decoded or refused with a clear error", async () => {
   const messages = fc.oneof(
     request.map((item) => ({ message: encodeRequest(item), read: readRequest })),
     reply.map((item) => ({ message: encodeReply(item), read: readReply })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(messages, fc.nat(), fc.nat(255), fc.nat(), ({ message, read }, at, byte, length) => {
       message[at % message.length] = byte;
       try {

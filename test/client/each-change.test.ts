@@ -5,7 +5,7 @@ import { eachOf } from "../../src/client/watches/each-change.ts";
 test("it yields each item once and in order, however many are asked for at once", async () => {
   const lists = fc.array(fc.array(fc.nat(), { maxLength: 4 }));
   await fc.assert(
-    fc.asyncProperty(lists, fc.integer({ min: 1, max: 4 }), async (all, atOnce) => {
+    fc.property(lists, fc.integer({ min: 1, max: 4 }), async (all, atOnce) => {
       async function* generate(): AsyncGenerator<readonly number[], void> {
         yield* all;
       }

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { parse } from "node:querystring";
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import type { Client } from "../../src/index.ts";
@@ -155,8 +155,16 @@ describe("an update of JSON", () => {
       const { client } = await start();
       const spellings = "[0.10, 1.0, -0, 0.000, 1E+007, 100e-2, 19.990000000000000000, 1000000000000000000000]";
       const strings = String.raw`{"1234567890123456789": "\" 1234567890123456789"}`;
-      const numbers = fc.sample(fc.double({ noNaN: true, noDefaultInfinity: true }), 1_000);
-      const written = [2 ** 53, 2 ** 60, -1e20, 1e21, '"'.repeat(700_000), numbers, fc.sample(fc.jsonValue(), 100)];
+      const numbers = await fc.sample(fc.double({ noNaN: true, noDefaultInfinity: true }), { numRuns: 1_000 });
+      const written = [
+        2 ** 53,
+        2 ** 60,
+        -1e20,
+        1e21,
+        '"'.repeat(700_000),
+        numbers,
+        await fc.sample(fc.jsonValue(), { numRuns: 100 }),
+      ];
       for (const id of [spellings, strings, JSON.stringify(written)]) {
         await client.put("a", `{"id":${id}}`);
         expect((await raise(client)).value).toHaveProperty("retries", 1);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { z } from "zod";
 import { keyBytes, keyText } from "../../src/client/values/key-text.ts";
@@ -79,8 +79,8 @@ describe("a value", () => {
   });
 });
 
-it("gives every key a string that leads back to it", () => {
-  fc.assert(fc.property(fc.uint8Array(), (key) => Buffer.from(key).equals(keyBytes(keyText(key), "key"))));
+it("gives every key a string that leads back to it", async () => {
+  await fc.assert(fc.property(fc.uint8Array(), (key) => Buffer.from(key).equals(keyBytes(keyText(key), "key"))));
 });
 
 it("returns results that survive JSON.stringify", async () => {

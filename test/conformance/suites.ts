@@ -13,8 +13,7 @@ type Module = "etcd" | "kubernetes";
 
 const HERE = import.meta.dirname;
 
-const go = async (module: Module, ...args: string[]): Promise<string> =>
-  run(await provide("go"), args, { cwd: join(HERE, module) });
+const go = (module: Module, ...args: string[]): Promise<string> => run("go", args, { cwd: join(HERE, module) });
 
 /** Returns the test binary of a package. With -trimpath, it shares compiled packages with `npm run tools`. */
 async function compile(module: Module, path: string): Promise<string> {

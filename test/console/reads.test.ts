@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLevel, readSpace } from "../../src/console/server/folders.ts";
 import { readHistory, readValue } from "../../src/console/server/history.ts";
@@ -78,7 +78,7 @@ describe("among many keys", () => {
 it("the parts of a level add up to each key once, whatever was known before", async () => {
   const name = fc.string({ unit: fc.constantFrom("/", "0", ".", "\0", "\xff"), maxLength: 6 });
   let level = UNREAD;
-  const property = fc.asyncProperty(fc.uniqueArray(name, { minLength: 300, maxLength: 400 }), async (names) => {
+  const property = fc.property(fc.uniqueArray(name, { minLength: 300, maxLength: 400 }), async (names) => {
     await client.delete({ prefix: "any/" });
     await Promise.all(names.map((each) => client.put(bytes(`any/${each}`), "")));
     for (let [from, more] = ["", true]; more;) {

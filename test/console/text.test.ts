@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { linkTo, parseAddress } from "../../src/console/address.ts";
 import { diffRows, formatsOf, MAX_ROWS, valueRows } from "../../src/base/text/value-lines.ts";
@@ -13,13 +13,13 @@ const anyKey = fc.oneof(
 );
 
 describe("a key", () => {
-  it("is shown without hidden characters, and a search for that text finds it", () => {
+  it("is shown without hidden characters, and a search for that text finds it", async () => {
     expect(showKey(encode("ü\u202e\n "))).toBe("ü\\u{202e}\\x0a\\x20");
-    fc.assert(fc.property(anyKey, (key) => parseKey(showKey(key)) === key && !/\p{C}/u.test(showKey(key))));
+    await fc.assert(fc.property(anyKey, (key) => parseKey(showKey(key)) === key && !/\p{C}/u.test(showKey(key))));
   });
 
-  it("survives in a URL", () => {
-    fc.assert(
+  it("survives in a URL", async () => {
+    await fc.assert(
       fc.property(anyKey, (key) => parseAddress(new URL(linkTo({ view: "keys", key }), "http://h").hash).key === key),
     );
   });
@@ -35,8 +35,8 @@ describe("a value", () => {
     expect(["{}", "{", "\xff", "\0"].map((value) => formatsOf(value)[0])).toEqual(["json", "text", "hex", "hex"]);
   });
 
-  it("is indented as JSON usually is", () => {
-    fc.assert(
+  it("is indented as JSON usually is", async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue({ maxDepth: 5 }),
         (value) => asJson(JSON.stringify(value)) === JSON.stringify(value, null, 2),

@@ -39,7 +39,7 @@ describe.skipIf(findEtcd() === null)("synod answers like etcd (needs `etcd` on P
   test.each(Object.entries(CASES))("%s", (_, list) => compare([...list, { type: "watch", from: 2 }]));
 
   test("random requests", async () => {
-    await fc.assert(fc.asyncProperty(requests, compare), { numRuns: RANDOM_LISTS });
+    await fc.assert(fc.property(requests, compare), { numRuns: RANDOM_LISTS });
   });
 
   test.each(Object.entries(DIFFERENCES))("except for %s", async (_, { requests: list, ...expected }) => {

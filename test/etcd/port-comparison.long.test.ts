@@ -70,8 +70,8 @@ async function compare(etcd: RecordingGateway, synod: RecordingGateway, list: re
 
 describe.skipIf(findEtcd() === null)(
   "the etcd port has etcd's responses, errors, events and hashes (needs etcd)",
-  () => {
-    const random = fc.sample(requests, RANDOM);
+  async () => {
+    const random = await fc.sample(requests, RANDOM);
     test.for([
       ["the rules that are easy to get wrong", Object.values(CASES)],
       ["random requests", random],

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { ServiceEvent } from "../../src/api/service.ts";
 import { liveEvent } from "../../src/local/dev/live-page.ts";
@@ -31,9 +31,9 @@ it("the lanes end with the latest election, in which the paused member had no sa
   `);
 });
 
-it("the lanes tell the same story in whatever order the events arrive", () => {
+it("the lanes tell the same story in whatever order the events arrive", async () => {
   const textsAfter = (arrivals: ServiceEvent[]): string[] => rowsAfter(arrivals).map(({ text }) => text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(EVENTS, { minLength: EVENTS.length }), (arrivals) => {
       expect(textsAfter(arrivals)).toEqual(textsAfter(EVENTS));
     }),

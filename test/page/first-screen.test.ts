@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { roleOf } from "../../src/local/dev/dev-view.ts";
 import { EndlessCluster, writesIn } from "../../src/page/runner/endless-cluster.ts";
@@ -42,7 +42,7 @@ it("the sentence admits a confirmed write that no member has", () => {
   expect(writesIn(["1-7", "8", "8", "10"])).toBe(8);
 });
 
-it("after any kills and restarts, all members catch up and keep only a short history", () => {
+it("after any kills and restarts, all members catch up and keep only a short history", async () => {
   const move = fc.tuple(fc.constantFrom("kill", "start"), fc.integer({ min: 1, max: 5 }), fc.nat(300));
   const property = fc.property(fc.array(move, { minLength: 8 }), (moves) => {
     const cluster = new EndlessCluster(1, () => {});
@@ -59,7 +59,7 @@ it("after any kills and restarts, all members catch up and keep only a short his
       expect(Math.max(replica.commands.length, disk.entries.size)).toBeLessThan(70);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 10 });
+  await fc.assert(property, { seed: 1, numRuns: 10 });
 });
 
 it("of two members that think they lead, the one with the higher ballot wears the crown", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Ballot } from "../../src/paxos/ballot.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
 import { memberId, slot } from "../../src/paxos/ids.ts";

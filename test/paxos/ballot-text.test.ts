@@ -1,13 +1,13 @@
 import { globSync, readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { describeEvent } from "../../src/local/dev/dev-view.ts";
 import { ballotText, compareBallots } from "../../src/paxos/ballot.ts";
 
 const ballots = fc.record({ round: fc.integer({ min: 9, max: 10 }), memberId: fc.stringMatching(/^[0-9a-f]{32}$/) });
 
-it("a higher ballot never reads as a lower number", () => {
-  fc.assert(
+it("a higher ballot never reads as a lower number", async () => {
+  await fc.assert(
     fc.property(fc.array(ballots, { minLength: 9 }), (some) => {
       const texts = some.toSorted(compareBallots).map(ballotText);
       for (const text of texts) expect(text).toMatch(/^\d+\.[1-9]\d{3}$/);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { ballotsEqual, compareBallots, maxBallot, ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { quorumSize } from "../../src/paxos/configuration.ts";
@@ -12,8 +12,8 @@ it("orders ballots by round, then by member id", () => {
   expect(compareBallots(ballot(2, 3), ballot(2, 3))).toBe(0);
 });
 
-it("has a total order of ballots", () => {
-  fc.assert(
+it("has a total order of ballots", async () => {
+  await fc.assert(
     fc.property(anyBallot, anyBallot, anyBallot, (a, b, c) => {
       expect(Math.sign(compareBallots(a, b))).toBe(-Math.sign(compareBallots(b, a)) + 0);
       expect(compareBallots(a, b) === 0).toBe(ballotsEqual(a, b));
@@ -22,8 +22,8 @@ it("has a total order of ballots", () => {
   );
 });
 
-it("has no ballot below the zero ballot, and finds the higher of two", () => {
-  fc.assert(
+it("has no ballot below the zero ballot, and finds the higher of two", async () => {
+  await fc.assert(
     fc.property(anyBallot, anyBallot, (a, b) => {
       expect(compareBallots(a, ZERO_BALLOT)).toBeGreaterThanOrEqual(0);
       expect(compareBallots(maxBallot(a, b), a)).toBeGreaterThanOrEqual(0);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { ByteReader, DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
@@ -17,8 +17,8 @@ function decodesOrRefuses(decode: () => unknown): void {
   }
 }
 
-it("decodes every message that it encoded", () => {
-  fc.assert(
+it("decodes every message that it encoded", async () => {
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const bytes = writeMessage(new ByteWriter(), message).finish();
       expect(readMessage(new ByteReader(bytes))).toEqual(message);
@@ -27,8 +27,8 @@ it("decodes every message that it encoded", () => {
   );
 });
 
-it("decodes any bytes as a message, or throws a DecodeError", () => {
-  fc.assert(
+it("decodes any bytes as a message, or throws a DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.nat({ max: MESSAGE_TYPES }), fc.uint8Array({ maxLength: 200 }), (first, rest) => {
       decodesOrRefuses(() => readMessage(new ByteReader(Uint8Array.of(first, ...rest))));
     }),
@@ -36,8 +36,8 @@ it("decodes any bytes as a message, or throws a DecodeError", () => {
   );
 });
 
-it("rejects a message that is too short or too long", () => {
-  fc.assert(
+it("rejects a message that is too short or too long", async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.nat(), (message, at) => {
       const bytes = writeMessage(new ByteWriter(), message).finish();
       expect(() => readMessage(new ByteReader(bytes.subarray(0, at % bytes.length)))).toThrow(DecodeError);
@@ -46,8 +46,8 @@ it("rejects a message that is too short or too long", () => {
   );
 });
 
-it("decodes a message with a flipped byte as another message, or throws a DecodeError", () => {
-  fc.assert(
+it("decodes a message with a flipped byte as another message, or throws a DecodeError", async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
       const bytes = writeMessage(new ByteWriter(), message).finish();
       bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ flip;
@@ -62,8 +62,8 @@ it("does not allocate memory for a count that exceeds the bytes present", () => 
   expect(() => readMessage(new ByteReader(accept))).toThrow(/count/);
 });
 
-it("decodes every value that it encoded", () => {
-  fc.assert(
+it("decodes every value that it encoded", async () => {
+  await fc.assert(
     fc.property(anyValue, (value) => {
       expect(decodeValue(encodeValue(value))).toEqual(value);
       expect(decodeControlValue(encodeValue(value))).toEqual(value.kind === "commands" ? null : value);
@@ -71,8 +71,8 @@ it("decodes every value that it encoded", () => {
   );
 });
 
-it("decodes any bytes as a value, or throws a DecodeError", () => {
-  fc.assert(
+it("decodes any bytes as a value, or throws a DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.nat({ max: VALUE_KINDS }), fc.uint8Array({ maxLength: 200 }), (kind, rest) => {
       decodesOrRefuses(() => decodeValue(Uint8Array.of(kind, ...rest)));
     }),
@@ -81,7 +81,7 @@ it("decodes any bytes as a value, or throws a DecodeError", () => {
   expect(() => decodeValue(new Uint8Array())).toThrow(DecodeError);
 });
 
-it("refuses the same bytes when it only checks a value as when it decodes it", () => {
+it("refuses the same bytes when it only checks a value as when it decodes it", async () => {
   const refuses = (check: () => unknown): boolean => {
     try {
       check();
@@ -91,7 +91,7 @@ it("refuses the same bytes when it only checks a value as when it decodes it", (
       return true;
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(anyValue, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.boolean(), (value, at, flip, cut) => {
       const bytes = encodeValue(value).slice();
       bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ flip;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAX_MEMBERS } from "../../src/base/limits.ts";
 import {
@@ -119,8 +119,8 @@ describe("a change of the configuration", () => {
     anyMember.map(remove),
   );
 
-  it("always gives a valid configuration, adds and removes at most one voter, and has no effect when repeated", () => {
-    fc.assert(
+  it("always gives a valid configuration, adds and removes at most one voter, and has no effect when repeated", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), fc.array(anyChange, { maxLength: 40 }), (size, changes) => {
         let before = members(Array.from({ length: size }, (_, index) => index + 1));
         for (const change of changes) {

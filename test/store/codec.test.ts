@@ -26,23 +26,23 @@ function codeOf(run: () => void): unknown {
 }
 
 describe("encoding", () => {
-  test("round-trips every command and every result", () => {
-    fc.assert(
+  test("round-trips every command and every result", async () => {
+    await fc.assert(
       fc.property(command, (original) => {
         expect(decodeCommand(encodeCommand(original))).toEqual(original);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(result, (original) => {
         expect(readWhole(encodeResult(original), readResult)).toEqual(original);
       }),
     );
   });
 
-  test("decodes any bytes to a value that encodes to the same bytes, or throws DecodeError", () => {
+  test("decodes any bytes to a value that encodes to the same bytes, or throws DecodeError", async () => {
     const parts = fc.tuple(fc.nat(13), fc.nat(3), fc.uint8Array({ maxLength: 60 }));
     const bytes = parts.map(([type, kind, rest]) => Uint8Array.of(type, kind, ...rest));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes, fc.uint8Array()), (any) => {
         const decoded = valueOrDecodeError(() => decodeCommand(any));
         if (decoded !== null) expect(encodeCommand(decoded)).toEqual(any);
@@ -53,8 +53,8 @@ describe("encoding", () => {
     );
   });
 
-  test("decodes a truncated or changed command, or throws DecodeError", () => {
-    fc.assert(
+  test("decodes a truncated or changed command, or throws DecodeError", async () => {
+    await fc.assert(
       fc.property(command, fc.nat(), fc.nat(255), (original, at, byte) => {
         const bytes = encodeCommand(original);
         valueOrDecodeError(() => decodeCommand(bytes.subarray(0, at % bytes.length)));
@@ -95,10 +95,10 @@ describe("validateCommand", () => {
 });
 
 describe("keys as text", () => {
-  test("round-trip as UTF-8, including a byte order mark; invalid UTF-8 has no text", () => {
+  test("round-trip as UTF-8, including a byte order mark; invalid UTF-8 has no text", async () => {
     const point = fc.integer({ min: 0, max: 0x10ffff }).filter((each) => each < 0xd800 || each > 0xdfff);
     const anyText = fc.array(point).map((points) => String.fromCodePoint(...points));
-    fc.assert(
+    await fc.assert(
       fc.property(anyText, (text) => {
         expect(keyToText(keyFromText(text))).toBe(text);
       }),

@@ -45,8 +45,8 @@ function commands(retry: fc.Arbitrary<RetryToken>): fc.Arbitrary<Command> {
   );
 }
 
-test("a member that restores snapshots in between has the same results, checksum and contents as one that does not", () => {
-  fc.assert(
+test("a member that restores snapshots in between has the same results, checksum and contents as one that does not", async () => {
+  await fc.assert(
     fc.property(
       fc.array(commands(token), { maxLength: 200 }),
       fc.array(fc.nat(200), { maxLength: 4 }),
@@ -68,8 +68,8 @@ test("a member that restores snapshots in between has the same results, checksum
   );
 });
 
-test("any difference in the applied commands changes the checksum", () => {
-  fc.assert(
+test("any difference in the applied commands changes the checksum", async () => {
+  await fc.assert(
     fc.property(
       fc.array(commands(token), { minLength: 1, maxLength: 30 }),
       fc.nat(),
@@ -129,8 +129,8 @@ class Model {
 
 const plainCommand = commands(fc.constant(NONE));
 
-test("keys behave like a plain Map, also while snapshots are taken", () => {
-  fc.assert(
+test("keys behave like a plain Map, also while snapshots are taken", async () => {
+  await fc.assert(
     fc.property(
       fc.array(plainCommand, { maxLength: 200 }),
       fc.array(fc.nat(200), { maxLength: 5 }),
@@ -151,8 +151,8 @@ test("keys behave like a plain Map, also while snapshots are taken", () => {
   );
 });
 
-test("transactions, leases and history behave like the reference, also on a member that restores snapshots", () => {
-  fc.assert(
+test("transactions, leases and history behave like the reference, also on a member that restores snapshots", async () => {
+  await fc.assert(
     fc.property(
       fc.array(smallCommand, { maxLength: 60 }),
       fc.array(fc.nat(60), { maxLength: 3 }),
@@ -187,10 +187,10 @@ test("transactions, leases and history behave like the reference, also on a memb
 });
 
 /** Compares exactly-once execution with a record of all answers. */
-test("no request is executed twice, however often and in whatever order it arrives", () => {
+test("no request is executed twice, however often and in whatever order it arrives", async () => {
   const request = fc.record({ sequence: small(1, 6), key, value: fc.uint8Array({ maxLength: 2 }) });
   const distinct = fc.uniqueArray(request, { selector: (each) => each.sequence, minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(distinct, fc.array(fc.nat(), { maxLength: 60 }), (requests, arrivals) => {
       const machine = new Machine();
       const id = machine.openSession();

@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { partialSort } from "../../src/store/partial-sort.ts";
 import { finish } from "../../src/store/steps.ts";
 
-test("it returns what a stable sort returns, cut at the limit", () => {
+test("it returns what a stable sort returns, cut at the limit", async () => {
   const limits = fc.oneof(fc.nat(40), fc.constant(Infinity));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(9), { maxLength: 100, size: "max" }), limits, (ranks, limit) => {
       const items = ranks.map((rank, index) => ({ rank, index }));
       const compare = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;

@@ -54,7 +54,7 @@ async function installWithConda(spec: string, directory: string): Promise<void> 
 
 /** `go install` refuses modules with replace directives, so a temporary module depends on the package. */
 async function compile(spec: string, tags: string | undefined, output: string): Promise<void> {
-  await provide("go");
+  if (findTool("go") === null) throw new Error("It is compiled from source. Install Go 1.27 or newer first.");
   await inTemporaryDirectory(async (cwd) => {
     await run("go", ["mod", "init", "tools"], { cwd });
     await run("go", ["get", spec], { cwd });

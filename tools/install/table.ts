@@ -23,23 +23,24 @@ const PROMETHEUS = { from: "go", version: "v0.313.5", tags: "remove_all_sd,enabl
 /** The tests run the oldest release that the packages promise. */
 const oldestNode = (major: number): string => synod.engines.node.match(`\\^(${major}[\\d.]+)`)?.[1] as string;
 
-/** The programs that tests, benchmarks and releases need, each with its package. */
+/**
+ * The programs that tests, benchmarks and releases need, each with its package. Go 1.27 and Maven 3.10 must be on PATH:
+ * conda-forge has only older releases.
+ */
 export const TOOLS: Readonly<Record<string, Tool>> = {
   actionlint: { from: "conda-forge", name: "actionlint", version: "1.7.12" },
   // conda-forge has only Bun 1.3. Its makers publish a package for each platform.
   bun: { from: "npm", name: `@oven/bun-${PLATFORM.replace("arm64", "aarch64")}`, version: "1.4.4", file: "bin/bun" },
   deno: { from: "conda-forge", name: "deno", version: "2.8.0" },
-  go: { from: "conda-forge", name: "go-nocgo", version: "1.26.3" },
   helm: { from: "conda-forge", name: "kubernetes-helm", version: "3.19.0" },
   helm4: { from: "conda-forge", name: "kubernetes-helm", version: "4.2.0", renames: "helm" },
-  java: { from: "conda-forge", name: "openjdk", version: "21.0.10" },
+  java: { from: "conda-forge", name: "openjdk", version: "25.0.2" },
   jq: { from: "conda-forge", name: "jq", version: "1.8.1" },
   kind: { from: "conda-forge", name: "kubernetes-kind", version: "0.31.0" },
   "kube-apiserver": { from: "conda-forge", name: "kubernetes-server", version: "1.34.3", linuxOnly: true },
   kubectl: { from: "conda-forge", name: "kubernetes-client", version: "1.34.3" },
   minikube: { from: "conda-forge", name: "minikube", version: "1.38.1" },
   minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },
-  mvn: { from: "conda-forge", name: "maven", version: "3.9.16" },
   nginx: { from: "conda-forge", name: "nginx", version: "1.31.1" },
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
   node22: { from: "conda-forge", name: "nodejs", version: oldestNode(22), renames: "node" },

@@ -9,6 +9,9 @@ runs:
   steps:
     - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
       with: { node-version: 26 }
+    # The runner's Go downloads the release that the modules require.
+    - shell: bash
+      run: echo GOTOOLCHAIN=go1.27.5+auto >> "$GITHUB_ENV"
     - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       with: { init-shell: none }
     # A release must not use programs that another run has left in the cache.

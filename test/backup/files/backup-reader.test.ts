@@ -30,8 +30,8 @@ function read(bytes: Uint8Array, pieces: readonly number[] = []): ReadBackup {
 const BACKUP = bytesOf();
 
 describe("a backup", () => {
-  it("restores the state, however its bytes are split", () => {
-    fc.assert(
+  it("restores the state, however its bytes are split", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(80)), (pieces) => {
         const { facts, state } = read(BACKUP, pieces);
         expect(facts).toEqual(FACTS);
@@ -50,9 +50,9 @@ describe("a backup", () => {
     ).toEqual(FACTS);
   });
 
-  it("is refused if a byte was changed or the end is missing", () => {
+  it("is refused if a byte was changed or the end is missing", async () => {
     const refused = expect.objectContaining({ code: "SYNOD_ERR_BAD_BACKUP" });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(BACKUP.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const changed = Buffer.from(BACKUP);
         changed[at] = (changed[at] as number) ^ change;

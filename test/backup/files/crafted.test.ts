@@ -104,13 +104,13 @@ it.each([0, LAST])("refuses a backup with the number %i anywhere in its state, u
   expect(faults).toEqual([]);
 });
 
-it("accepts the states that real requests leave", () => {
+it("accepts the states that real requests leave", async () => {
   const accepted = fc.property(requests, (list) => {
     const source = new SynodStore();
     for (const request of list) source.answer(request);
     expect(read(factsOf(source.state), bytesOfSnapshot(source.state.snapshot())).checksum).toBe(source.state.checksum);
   });
-  fc.assert(accepted, { numRuns: 25 });
+  await fc.assert(accepted, { numRuns: 25 });
 });
 
 function imported({ revision = 5, compacted = 5, createRevision = 2, version = 3, ttlMs = 5_000, users = 1, id = 7n }) {

@@ -3,8 +3,8 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { crc32 } from "../../../src/base/codec/crc32.ts";
 
-test("equals the CRC of zlib for any bytes, seed and alignment", () => {
-  fc.assert(
+test("equals the CRC of zlib for any bytes, seed and alignment", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(), fc.nat(8), (bytes, seed, skip) => {
       const view = bytes.subarray(Math.min(skip, bytes.length));
       expect(crc32(view, seed)).toBe(zlibCrc32(view, seed));

@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { MAX_JSON_PARTS, parseJson } from "../../../src/base/input/json.ts";
 
 const piece = fc.constantFrom(...'{}[]:,"\\ a');
 
-it("refuses a repeated field and nothing else, whatever the strings contain", () => {
-  fc.assert(
+it("refuses a repeated field and nothing else, whatever the strings contain", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ stringUnit: piece }), fc.string({ unit: piece }), (value, name) => {
       const field = `${JSON.stringify(name)}:${JSON.stringify(value)}`;
       expect(() => parseJson(`[{${field}},{${field}}]`)).not.toThrow();

@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseRfc3339, rfc3339 } from "../../../src/base/text/rfc3339.ts";
 
 describe("a time in the format of Kubernetes", () => {
-  it("matches Date for every second of three centuries", () => {
-    fc.assert(
+  it("matches Date for every second of three centuries", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 9_000_000_000_000 }), (ms) => {
         const text = `${new Date(ms).toISOString().slice(0, 19)}Z`;
         expect(rfc3339(ms)).toBe(text);

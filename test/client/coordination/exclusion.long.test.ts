@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
 import type { Lock } from "../../../src/client/coordination/held-lock.ts";
@@ -55,7 +55,7 @@ class Contestant {
 it("a process that runs and reports that it holds the lock does hold it", async () => {
   let held = 0;
   await fc.assert(
-    fc.asyncProperty(steps, async (steps) => {
+    fc.property(steps, async (steps) => {
       const world = new ManualClock();
       const cluster = new FakeCluster(world);
       const contestants = Array.from({ length: PROCESSES }, () => new Contestant(world, cluster));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { assign, type Candidate } from "../../../src/client/coordination/partition-assignment.ts";
 
@@ -21,7 +21,7 @@ const anyIds = fc.shuffledSubarray(numbers(8), { minLength: 2 });
 const anyCount = fc.integer({ min: 1, max: 40 });
 const RUNS = { numRuns: 200 };
 
-it("balances equal lists, and keeps as many owners as any balanced assignment can", () => {
+it("balances equal lists, and keeps as many owners as any balanced assignment can", async () => {
   const property = fc.property(anyIds, anyCount, anyOwners, (ids, count, owners) => {
     const after = next(equalWorkers(ids, count), owners);
     const least = Math.floor(count / ids.length);
@@ -32,10 +32,10 @@ it("balances equal lists, and keeps as many owners as any balanced assignment ca
       .reduce((sum, owned, rank) => sum + Math.min(owned, rank < count % ids.length ? least + 1 : least), 0);
     expect(moved(after, owners)).toHaveLength(count - mostKept);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it.each(["joins", "leaves"])("moves only the share of a worker that %s, also while owners drain", (event) => {
+it.each(["joins", "leaves"])("moves only the share of a worker that %s, also while owners drain", async (event) => {
   const property = fc.property(anyIds, anyCount, anyOwners, fc.gen(), (ids, count, owners, pick) => {
     const id = pick(fc.constantFrom, ...ids) as number;
     const all = equalWorkers(ids, count);
@@ -53,10 +53,10 @@ it.each(["joins", "leaves"])("moves only the share of a worker that %s, also whi
     }
     expect(moved(midway, next(later, midway))).toEqual(moved(midway, after));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it("gives a new worker only partitions that have no owner, and that no worker that has stayed can take", () => {
+it("gives a new worker only partitions that have no owner, and that no worker that has stayed can take", async () => {
   const property = fc.property(anyIds, anyCount, anyOwners, fc.nat(4), (ids, count, owners, stayers) => {
     const workers = equalWorkers(ids, count).map((worker) => ({ ...worker, stayed: worker.id < stayers }));
     const after = next(workers, owners);
@@ -66,10 +66,10 @@ it("gives a new worker only partitions that have no owner, and that no worker th
       else expect(ids).not.toContain(owners.get(partition));
     }
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-it("gives each partition of different lists to one worker that lists it, in any order, and then rests", () => {
+it("gives each partition of different lists to one worker that lists it, in any order, and then rests", async () => {
   const anyLists = fc.array(fc.shuffledSubarray(numbers(30).map(String)), { maxLength: 8 });
   const property = fc.property(anyLists, anyOwners, (lists, owners) => {
     const workers = lists.map((partitions, id) => ({ id, partitions, stayed: id % 3 > 0 }));
@@ -81,5 +81,5 @@ it("gives each partition of different lists to one worker that lists it, in any 
     const after = next(workers, owners);
     expect(moved(after, next(workers, after))).toEqual([]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

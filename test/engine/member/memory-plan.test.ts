@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { planHeap, planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { allowedBytes } from "../../../src/server/process/process-memory.ts";
@@ -11,8 +11,8 @@ describe("the division of a member's memory", () => {
     expect([512, 768].map((mib) => planMemory(mib * MIB, Infinity).quotaBytes / MIB)).toEqual([144, 304]);
   });
 
-  it("never allocates more than the process may use", () => {
-    fc.assert(
+  it("never allocates more than the process may use", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 192, max: 2 ** 20 }), fc.integer({ min: 64, max: 8_192 }), (mib, heapMib) => {
         const plan = planMemory(mib * MIB, heapMib * MIB);
         const { quotaBytes, aheadBytes, writesBytes, clientsBytes } = plan;
@@ -24,8 +24,8 @@ describe("the division of a member's memory", () => {
     );
   });
 
-  it("plans a heap that never lowers the quota, and that fits in the process", () => {
-    fc.assert(
+  it("plans a heap that never lowers the quota, and that fits in the process", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 192, max: 2 ** 20 }), (mib) => {
         const { youngBytes, firstOldBytes, oldBytes } = planHeap(mib * MIB);
         expect(planMemory(mib * MIB, oldBytes)).toEqual(planMemory(mib * MIB, Infinity));

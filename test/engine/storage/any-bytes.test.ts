@@ -34,8 +34,8 @@ const anyBatch: fc.Arbitrary<Batch> = fc.record({
   payload: fc.uint8Array({ maxLength: 3000 }),
 });
 
-it("decodes every record that it encoded, and never exceeds the size bound", () => {
-  fc.assert(
+it("decodes every record that it encoded, and never exceeds the size bound", async () => {
+  await fc.assert(
     fc.property(anyRecord, (record) => {
       const writer = new ByteWriter();
       writeRecord(writer, record);
@@ -47,8 +47,8 @@ it("decodes every record that it encoded, and never exceeds the size bound", () 
   );
 });
 
-it("decodes arbitrary bytes as a record or throws a DecodeError", () => {
-  fc.assert(
+it("decodes arbitrary bytes as a record or throws a DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 0, max: 7 }), (bytes, type) => {
       try {
         readRecord(new ByteReader(Uint8Array.of(type, ...bytes)));
@@ -59,8 +59,8 @@ it("decodes arbitrary bytes as a record or throws a DecodeError", () => {
   );
 });
 
-it("decodes a batch only at the place it was written for, and writes no sector of zeros", () => {
-  fc.assert(
+it("decodes a batch only at the place it was written for, and writes no sector of zeros", async () => {
+  await fc.assert(
     fc.property(anyBatch, fc.nat(3), (batch, sectorsBefore) => {
       const place = { memberId: A, segment: 7, offset: sectorsBefore * 512 };
       const sectors = encodeBatch(batch, place);
@@ -74,14 +74,17 @@ it("decodes a batch only at the place it was written for, and writes no sector o
   );
 });
 
-it("decodes an empty batch whose payload has no memory behind it", () => {
+it("decodes an empty batch whose payload has no memory behind it", async () => {
   const place = { memberId: A, segment: 7, offset: 0 };
-  const batch = { ...(fc.sample(anyBatch, 1)[0] as Batch), payload: new Uint8Array(new ArrayBuffer(0)) };
+  const batch = {
+    ...((await fc.sample(anyBatch, { numRuns: 1 }))[0] as Batch),
+    payload: new Uint8Array(new ArrayBuffer(0)),
+  };
   expect(readBatch(encodeBatch(batch, place), place)).toMatchObject({ kind: "batch" });
 });
 
-it("detects every single flipped bit in a batch, and does not mistake it for a torn write", () => {
-  fc.assert(
+it("detects every single flipped bit in a batch, and does not mistake it for a torn write", async () => {
+  await fc.assert(
     fc.property(anyBatch, fc.nat(), (batch, bit) => {
       const place = { memberId: A, segment: 7, offset: 0 };
       const sectors = encodeBatch(batch, place);
@@ -92,8 +95,8 @@ it("detects every single flipped bit in a batch, and does not mistake it for a t
   );
 });
 
-it("decodes arbitrary bytes as a batch without throwing", () => {
-  fc.assert(
+it("decodes arbitrary bytes as a batch without throwing", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2000 }), fc.nat(2000), (bytes, offset) => {
       readBatch(bytes, { memberId: A, segment: 1, offset });
     }),
@@ -133,7 +136,7 @@ it.each([
     fc.jsonValue().map((value) => () => new TextEncoder().encode(JSON.stringify(value))),
   );
   await fc.assert(
-    fc.asyncProperty(anyEdit, async (edit) => {
+    fc.property(anyEdit, async (edit) => {
       const copy = disk.clone();
       const path = `${DIRECTORY}/${name}`;
       copy.plant(path, edit(copy.paths().includes(path) ? copy.contents(path) : new Uint8Array(0)));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { peerUrl } from "../../../src/engine/transport/address.ts";
@@ -18,7 +18,7 @@ const LOCAL: Hello = {
 const PEER: Hello = { ...LOCAL, memberId: idOf(2), memberName: "m2" };
 
 describe("a hello", () => {
-  it("survives encoding and decoding", () => {
+  it("survives encoding and decoding", async () => {
     const hellos = fc.record({
       cluster: fc.string({ maxLength: 100 }),
       memberId: fc.integer({ min: 1 }).map(idOf),
@@ -28,7 +28,7 @@ describe("a hello", () => {
       version: fc.integer({ min: 1_000, max: 0xffffffff }),
       oldestVersion: fc.integer({ min: 0, max: 1_000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(hellos, fc.option(fc.integer({ min: 1 }).map(idOf)), (hello, dialled) => {
         const route = { from: "a:1", to: "b:2" };
         expect(decodeHello(encodeHello(hello, dialled, route))).toEqual({ hello, route, dialled });
@@ -49,11 +49,11 @@ describe("a hello", () => {
     expect(() => decodeHello(encodeHello({ ...PEER, version: 1, oldestVersion: 2 }, null))).toThrow(DecodeError);
   });
 
-  it("of random bytes is decoded or refused with a DecodeError", () => {
+  it("of random bytes is decoded or refused with a DecodeError", async () => {
     const good = encodeHello(PEER, idOf(1));
     const place = fc.tuple(fc.nat(good.length - 1), fc.nat(255));
     const mangled = place.map(([at, byte]) => good.map((old, index) => (index === at ? byte : old)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 3_000 }), mangled), (frame) => {
         try {
           decodeHello(frame);
@@ -147,8 +147,8 @@ describe("an address", () => {
     expect(peerUrl(address, false)).toBeNull();
   });
 
-  it("never throws, whatever the text", () => {
-    fc.assert(
+  it("never throws, whatever the text", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.string(),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fingerprint } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
@@ -247,7 +247,7 @@ describe("an encrypted link", () => {
 });
 
 describe("a proof of random bytes", () => {
-  it("is refused without an error, and never accepted", () => {
+  it("is refused without an error, and never accepted", async () => {
     const nonce = new Uint8Array(32).fill(5);
     const channel = new Uint8Array(32).fill(6);
     const question = new LinkProof(ring(1), true, channel, nonce).question();
@@ -259,12 +259,12 @@ describe("a proof of random bytes", () => {
       fc
         .tuple(fc.nat(frame.length - 1), fc.integer({ min: 1, max: 255 }))
         .map(([at, flip]) => frame.map((byte, index) => (index === at ? byte ^ flip : byte)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 2_000 }), mangled(answer)), (frame) => {
         expect(new LinkProof(ring(1), true, channel, nonce).take(frame)).toHaveProperty("fault");
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 2_000 }), mangled(question)), (frame) => {
         const step = answering().take(frame);
         expect("fault" in step || !step.proven).toBe(true);

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
@@ -134,7 +134,7 @@ describe("malformed input", () => {
     const a = await member({ number: 1 });
     const frames = fc.array(fc.uint8Array({ maxLength: 64 }), { minLength: 1, maxLength: 5 });
     await fc.assert(
-      fc.asyncProperty(frames, fc.boolean(), async (bodies, greeted) => {
+      fc.property(frames, fc.boolean(), async (bodies, greeted) => {
         const raw = greeted ? await RawPeer.greet(a, rawHello(2)) : await RawPeer.dial(a);
         for (const body of bodies) raw.ws.send(body);
         raw.ws.close();
@@ -152,7 +152,7 @@ describe("malformed input", () => {
       `GET ${PEER_PATH} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
       "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (garbage) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), async (garbage) => {
         const socket = connect(a.port, "127.0.0.1");
         const closed = new Promise((resolve) => socket.on("close", resolve));
         socket.on("error", () => {}).resume();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { FIRST, REST, WHOLE, itemHeader } from "../../../src/engine/transport/frame-format.ts";
@@ -50,13 +50,13 @@ describe("a send queue", () => {
     expect(queue.hasBulk).toBe(true);
   });
 
-  it("keeps messages whole and in order within a priority, in frames within the size limit", () => {
+  it("keeps messages whole and in order within a priority, in frames within the size limit", async () => {
     const message = fc.record({
       priority: fc.constantFrom<Priority>("urgent", "bulk"),
       length: fc.oneof(fc.nat(80), fc.nat(1_000)),
       flushes: fc.nat(3),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 40 }), fc.integer({ min: 64, max: 300 }), (messages, frameBytes) => {
         const queue = new SendQueue(frameBytes);
         const assembler = new MessageAssembler(MESSAGE_BYTES);
@@ -104,12 +104,12 @@ describe("decoding frames", () => {
     expect(() => assembler.read(Buffer.alloc(0))).toThrow(DecodeError);
   });
 
-  it("returns messages or throws a DecodeError for random bytes", () => {
+  it("returns messages or throws a DecodeError for random bytes", async () => {
     const raw = fc.uint8Array({ maxLength: 200 });
     const plausible = fc
       .record({ kind: fc.nat(3), body: fc.uint8Array({ maxLength: 20 }) })
       .map(({ kind, body }) => item(kind, body));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(raw, plausible), { maxLength: 8 }), (frames) => {
         const assembler = new MessageAssembler(MESSAGE_BYTES);
         try {

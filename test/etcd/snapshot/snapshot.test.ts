@@ -44,9 +44,9 @@ function contents(state: StoreState): string {
 }
 
 describe("an etcd snapshot", () => {
-  it("keeps keys, revisions, history and leases", () => {
+  it("keeps keys, revisions, history and leases", async () => {
     const survives = (state: StoreState): void => void expect(contents(imported(save(state)))).toBe(contents(state));
-    fc.assert(
+    await fc.assert(
       fc.property(requests, (list) => survives(stateAfter(list))),
       { numRuns: 25 },
     );

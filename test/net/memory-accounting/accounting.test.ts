@@ -1,5 +1,5 @@
 import { Socket } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type Account, MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 
@@ -74,10 +74,10 @@ it("counts a buffer once, for as long as anybody holds a view into it", () => {
   expect(accounting.used).toBe(before);
 });
 
-it("never exceeds its limit, and is empty when all connections are closed", () => {
+it("never exceeds its limit, and is empty when all connections are closed", async () => {
   const buffers = [1, 2, 3].map((mib) => new Uint8Array(mib * MIB));
   const action = fc.constantFrom("admit", "charge", "keep", "hold", "release", "close");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(action, fc.nat(5), fc.nat(2)), { size: "large" }), (steps) => {
       const accounting = new MemoryAccounting(16 * MIB);
       const accounts = Array.from({ length: 6 }, () => connect(accounting));

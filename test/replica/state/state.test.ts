@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert";
 import { inspect, isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { applyCommand, resultOf } from "../../../src/replica/apply.ts";
@@ -166,7 +166,7 @@ function run(
 }
 
 describe("a state", () => {
-  it("behaves like ordinary data or refuses a command, and keeps its frozen views", () => {
+  it("behaves like ordinary data or refuses a command, and keeps its frozen views", async () => {
     const commands = fc.array(fc.tuple(fc.array(step, { maxLength: 6 }), fc.nat(4)));
     const property = fc.property(fc.tuple(container, container, container), commands, (initial, commands) => {
       const state = new State(copy(initial, []));
@@ -194,7 +194,7 @@ describe("a state", () => {
         expect(show(view.draft())).toBe(expected[0]);
       }
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   it("encodes a large state in small steps, while commands change it", () => {
@@ -368,8 +368,8 @@ describe("a state", () => {
 });
 
 describe("the encoding", () => {
-  it("returns what it was given", () => {
-    fc.assert(fc.property(value, (each) => show(decode(new ByteReader(encode(each, "it")))) === show(each)));
+  it("returns what it was given", async () => {
+    await fc.assert(fc.property(value, (each) => show(decode(new ByteReader(encode(each, "it")))) === show(each)));
   });
 
   it("has fixed bytes, also for values of another realm", () => {

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parseAccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
@@ -45,11 +45,11 @@ describe("permissions", () => {
     expect(judged).toEqual([null, { action: "read", key: bytes("x") }]);
   });
 
-  it("never cover a range that has a key outside the prefix", () => {
+  it("never cover a range that has a key outside the prefix", async () => {
     const any = fc.array(fc.constantFrom(0, 0x61, 0x62, 0x63, 0xff), { maxLength: 2 }).map((list) => Buffer.from(list));
     const holds = (start: Buffer, end: Buffer, key: Buffer): boolean =>
       !permissions.write.covers({ start, end }) || !includesKey({ start, end }, key) || key[0] === 0x62;
-    fc.assert(fc.property(any, any, any, holds), { numRuns: 5_000 });
+    await fc.assert(fc.property(any, any, any, holds), { numRuns: 5_000 });
   });
 
   it.each<[string, string[], (key: Uint8Array) => Operation]>([

@@ -256,7 +256,7 @@ describe("a client connection", () => {
   it("answers any bytes, or closes with an error", async () => {
     const { endpoint } = await startApi();
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 100 }),
         fc.constantFrom(0, 1, 2, 3, 4, 5),
         async (bytes, op) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Player, playScenario } from "../../../src/simulation/scenario/player.ts";
 
@@ -22,7 +22,7 @@ describe("a script", () => {
     expect(failureOf(text)).toBe(message);
   });
 
-  it("of random words never throws or hangs", () => {
+  it("of random words never throws or hangs", async () => {
     const word = fc.constantFrom(
       "cluster",
       "3",
@@ -58,7 +58,7 @@ describe("a script", () => {
       "disk",
       "manual",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 60 }), (words) => {
         playScenario(`cluster 3\n${words.join(" ").replaceAll(" \n ", "\n")}`);
       }),

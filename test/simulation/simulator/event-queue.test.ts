@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { EventQueue } from "../../../src/simulation/simulator/event-queue.ts";
 
-it("returns events by time, and in insertion order within one moment", () => {
-  fc.assert(
+it("returns events by time, and in insertion order within one moment", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" }), (times) => {
       const queue = new EventQueue();
       const taken: [number, number][] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAX_REPLY_BYTES } from "../../../src/api/client-protocol.ts";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
@@ -104,7 +104,7 @@ it("a version takes 12 bytes more, and a name goes with the last version that ha
   expect(stampOf(machine, "0")).toEqual([5, "token:0"]);
 });
 
-it("members that free memory at their own pace keep every stamp, also through snapshots", () => {
+it("members that free memory at their own pace keep every stamp, also through snapshots", async () => {
   const author = fc.constantFrom("a", "bb", "ccc", "dddd", "é😀", "x".repeat(300));
   const step = fc.tuple(fc.constantFrom("put", "put", "del", "compact", "restart"), fc.constantFrom(..."klmn"), author);
   const property = fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
@@ -123,7 +123,7 @@ it("members that free memory at their own pace keep every stamp, also through sn
     expect(logOf(eager.state)).toEqual(logOf(lazy.state));
     expect(logOf(restore(bytesOfSnapshot(lazy.state.snapshot())))).toEqual(logOf(lazy.state));
   });
-  fc.assert(property, { seed: 1, numRuns: 150 });
+  await fc.assert(property, { seed: 1, numRuns: 150 });
 });
 
 it("long authors count toward the size of a reply", () => {

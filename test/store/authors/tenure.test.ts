@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { partName } from "../../../src/store/locks/recipe-names.ts";
 import type { ListedContender, LocksPage } from "../../../src/store/queries.ts";
@@ -18,47 +18,50 @@ function join(machine: StampedMachine, name: string, id: number): void {
   );
 }
 
-it.each([1, 3])("the times of a lock with %i places are those that its contenders saw, or a true bound", (limit) => {
-  const name = limit === 1 ? "job" : partName("job", "limit", limit);
-  const step = fc.tuple(
-    fc.constantFrom("join", "join", "join", "leave", "unlease", "other", "compact"),
-    fc.integer({ min: 1, max: 7 }),
-  );
-  const kinds = new Set<boolean>();
-  const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
-    const machine = new StampedMachine().upgrade();
-    let queue: { id: number; joined: number; turn?: number }[] = [];
-    let [time, oldest] = [0, 0];
-    for (const [kind, id] of steps) {
-      const [key, isQueued] = [`${name}/${id}`, queue.some((each) => each.id === id)];
-      machine.at((time += 1));
-      if (kind === "join") join(machine, name, id);
-      if (kind === "join" && !isQueued) queue.push({ id, joined: time });
-      if (kind === "unlease") machine.apply(put(key, ""));
-      if (kind === "leave" || kind === "unlease") {
-        machine.apply(del(key));
-        queue = queue.filter((each) => each.id !== id);
+it.each([1, 3])(
+  "the times of a lock with %i places are those that its contenders saw, or a true bound",
+  async (limit) => {
+    const name = limit === 1 ? "job" : partName("job", "limit", limit);
+    const step = fc.tuple(
+      fc.constantFrom("join", "join", "join", "leave", "unlease", "other", "compact"),
+      fc.integer({ min: 1, max: 7 }),
+    );
+    const kinds = new Set<boolean>();
+    const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
+      const machine = new StampedMachine().upgrade();
+      let queue: { id: number; joined: number; turn?: number }[] = [];
+      let [time, oldest] = [0, 0];
+      for (const [kind, id] of steps) {
+        const [key, isQueued] = [`${name}/${id}`, queue.some((each) => each.id === id)];
+        machine.at((time += 1));
+        if (kind === "join") join(machine, name, id);
+        if (kind === "join" && !isQueued) queue.push({ id, joined: time });
+        if (kind === "unlease") machine.apply(put(key, ""));
+        if (kind === "leave" || kind === "unlease") {
+          machine.apply(del(key));
+          queue = queue.filter((each) => each.id !== id);
+        }
+        // A lock in a directory of this one's name comes and goes.
+        if (kind === "other") join(machine, `${name}/a`, id + 100);
+        if (kind === "other") machine.revoke(BigInt(id + 100));
+        if (kind === "compact") machine.apply(put("data", ""));
+        if (kind === "compact") [oldest] = [time, machine.compact()];
+        for (const holder of queue.slice(0, limit)) holder.turn ??= time;
       }
-      // A lock in a directory of this one's name comes and goes.
-      if (kind === "other") join(machine, `${name}/a`, id + 100);
-      if (kind === "other") machine.revoke(BigInt(id + 100));
-      if (kind === "compact") machine.apply(put("data", ""));
-      if (kind === "compact") [oldest] = [time, machine.compact()];
-      for (const holder of queue.slice(0, limit)) holder.turn ??= time;
-    }
-    const listed = contendersOf(machine);
-    expect(listed.map(({ author }) => author)).toEqual(queue.map(({ id }) => `token:${id}`));
-    queue.forEach(({ joined, turn }, place) => {
-      const { joinedMs, heldSinceMs, orEarlier } = listed[place] as ListedContender;
-      expect(joined > oldest ? [joined] : [joined, undefined]).toContain(joinedMs);
-      const isCompacted = turn !== undefined && turn < oldest;
-      expect([heldSinceMs, orEarlier]).toEqual(isCompacted ? [oldest, true] : [turn, undefined]);
-      kinds.add(isCompacted);
+      const listed = contendersOf(machine);
+      expect(listed.map(({ author }) => author)).toEqual(queue.map(({ id }) => `token:${id}`));
+      queue.forEach(({ joined, turn }, place) => {
+        const { joinedMs, heldSinceMs, orEarlier } = listed[place] as ListedContender;
+        expect(joined > oldest ? [joined] : [joined, undefined]).toContain(joinedMs);
+        const isCompacted = turn !== undefined && turn < oldest;
+        expect([heldSinceMs, orEarlier]).toEqual(isCompacted ? [oldest, true] : [turn, undefined]);
+        kinds.add(isCompacted);
+      });
     });
-  });
-  fc.assert(property, { seed: 1, numRuns: 400 });
-  expect(kinds.size).toBe(2);
-});
+    await fc.assert(property, { seed: 1, numRuns: 400 });
+    expect(kinds.size).toBe(2);
+  },
+);
 
 it("a turn is found behind thousands of earlier holders", () => {
   const machine = new StampedMachine().upgrade();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
@@ -114,10 +114,10 @@ describe("permissions are checked when a command is applied", () => {
   });
 });
 
-test("merged permissions cover exactly the keys that one of them covers", () => {
+test("merged permissions cover exactly the keys that one of them covers", async () => {
   const key = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), maxLength: 2 });
   const permission = fc.record({ access: fc.constant("read" as const), start: key, end: key });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(permission, { maxLength: 4 }), key, (permissions, asked) => {
       const covered = permissions.some(({ start, end }) => includesKey(range(start, end), bytesOf(asked)));
       expect(new KeySpans(permissions).covers(range(asked))).toBe(covered);

@@ -225,10 +225,10 @@ describe("a snapshot", () => {
     expect(restored.state.checksum).toBe(machine.state.checksum);
   });
 
-  test("leads to the same expiry times as no snapshot, whenever leases were granted, renewed and revoked", () => {
+  test("leads to the same expiry times as no snapshot, whenever leases were granted, renewed and revoked", async () => {
     const id = fc.integer({ min: 1, max: 100 }).map(BigInt);
     const event = fc.tuple(fc.constantFrom("grant", "grant", "renew", "revoke"), id, fc.integer({ min: 0, max: 40 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 300 }), fc.nat(300), (events, restoreAt) => {
         const [steady, restored] = [new Machine(), new Machine()];
         let nowMs = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { withBounds } from "../../../src/base/codec/bound.ts";
 import { answerQuery } from "../../../src/store/answer-query.ts";
@@ -46,6 +46,6 @@ it.for([1, 3])("with %i keys in a step, the pages have each covered queue once, 
   });
   return withBounds(
     (bound, usual) => (bound === "keysPerStep" ? step : usual),
-    async () => fc.assert(property, { numRuns: 60 }),
+    async () => await fc.assert(property, { numRuns: 60 }),
   );
 });

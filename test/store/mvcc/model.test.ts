@@ -150,8 +150,8 @@ class Pair {
   }
 }
 
-test("any sequence of writes, compactions, snapshots and reads gives the answers of the plain model", () => {
-  fc.assert(
+test("any sequence of writes, compactions, snapshots and reads gives the answers of the plain model", async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 300, size: "max" }),
       fc.array(step, { maxLength: 60, size: "max" }),

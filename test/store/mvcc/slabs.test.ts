@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Slabs } from "../../../src/store/mvcc/slabs.ts";
 
@@ -6,7 +6,7 @@ const SLAB_WORDS = 64;
 const ADDRESSES = 256 * SLAB_WORDS;
 
 // The largest quota is 12 GiB, and there are addresses for 16 GiB.
-it("items of any size fill three quarters of the addresses, and never overlap", () => {
+it("items of any size fill three quarters of the addresses, and never overlap", async () => {
   const fill = (lengths: readonly number[]): void => {
     const slabs = new Slabs(SLAB_WORDS, ADDRESSES);
     const items: Uint32Array[] = [];
@@ -22,5 +22,5 @@ it("items of any size fill three quarters of the addresses, and never overlap", 
     expect(slabs.heldBytes).toBeGreaterThan(slabs.allocatedBytes / 3);
   };
   for (let length = 1; length <= 3 * SLAB_WORDS; length++) fill([length]);
-  fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 2 * SLAB_WORDS }), { minLength: 1 }), fill));
+  await fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 2 * SLAB_WORDS }), { minLength: 1 }), fill));
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/commands.ts";
@@ -108,13 +108,13 @@ describe("an idempotency key", () => {
     expect(writes.map((each) => machine.apply(each))).toEqual(results);
   });
 
-  it("survives the floods of others, whenever a member restarts", () => {
+  it("survives the floods of others, whenever a member restarts", async () => {
     const anyWrite = fc.record({
       owner: fc.constantFrom(NOBODY, BEN, ADMIN),
       steps: fc.nat(7),
       restarts: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyWrite, { maxLength: 40, size: "max" }), (flood) => {
         const [running, restarted] = [new Machine({ maxIdempotencyKeys: 8 }), new Machine({ maxIdempotencyKeys: 8 })];
         const apply = (command: Uint8Array): unknown => [running, restarted].map((machine) => machine.apply(command));
@@ -146,8 +146,8 @@ describe("a quota of bytes", () => {
     return listKeys(machine.state, key).items.reduce((sum, item) => sum + 64 + item.key.length + item.value.length, 0);
   }
 
-  it("refuses exactly the puts that make its prefix larger than allowed, whoever wrote the other keys", () => {
-    fc.assert(
+  it("refuses exactly the puts that make its prefix larger than allowed, whoever wrote the other keys", async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40, size: "max" }), (steps) => {
         const machine = new Machine();
         for (const { does, key, bytes } of steps) {
@@ -204,8 +204,8 @@ describe("a quota of bytes", () => {
 });
 
 describe("the owner of a command", () => {
-  it("changes none of its traits, and cannot come from a client", () => {
-    fc.assert(
+  it("changes none of its traits, and cannot come from a client", async () => {
+    await fc.assert(
       fc.property(anyCommand, (command) => {
         const plain = encodeCommand(command);
         for (const trait of [isSafeToRetry, needsLogTime, growsState]) {

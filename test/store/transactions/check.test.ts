@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { buildTransaction, type RawRequest } from "../../../src/api/transaction-request.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
@@ -131,13 +131,13 @@ describe("two steps may not change the same key if one of them puts it", () => {
     expect(check(request)).toBeNull();
   });
 
-  test("whatever the bytes and the lengths of the keys", () => {
+  test("whatever the bytes and the lengths of the keys", async () => {
     const key = fc
       .tuple(fc.constantFrom(0, 62, 63), fc.array(fc.constantFrom(0, 0x80, 0xfe, 0xff), { minLength: 1, maxLength: 2 }))
       .map(([shared, rest]) => Uint8Array.of(...new Uint8Array(shared).fill(0xfe), ...rest));
     const range = fc.record({ start: key, end: fc.oneof(key, fc.constant(ONE_KEY)) });
     const keys = fc.uniqueArray(key, { maxLength: 4, selector: String });
-    fc.assert(
+    await fc.assert(
       fc.property(keys, fc.array(range, { maxLength: 2 }), (written, ranges) => {
         const success: Operation[] = [
           ...written.map((key) => ({ type: "put", key, value: null, lease: null, returnPrevious: false }) as const),

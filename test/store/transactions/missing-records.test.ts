@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { RangeResult } from "../../../src/store/records.ts";
 import { finish } from "../../../src/store/steps.ts";
@@ -32,30 +32,26 @@ const plain = (value: unknown): unknown =>
     }),
   );
 
-it("the history has all that a transaction read, also between two of its writes", () =>
-  fc.assert(
-    fc.asyncProperty(
-      fc.shuffledSubarray(NAMES),
-      fc.array(step, { minLength: 3, maxLength: 6 }),
-      async (keys, steps) => {
-        const store = new SynodStore();
-        for (const each of keys) store.answer(run(put(each, each)));
-        const first = store.answer(run(...steps));
-        if (first.type !== "transaction") return;
-        const again = await addRecords(
-          {
-            async *chunks(query, convert) {
-              const { items, more } = store.state.answer({ ...query, type: "range" }) as RangeResult;
-              yield { parts: [convert(items)], count: items.length, more };
-            },
-            compute: async (work) => finish(work),
-            reserve: () => {},
+it("the history has all that a transaction read, also between two of its writes", async () =>
+  await fc.assert(
+    fc.property(fc.shuffledSubarray(NAMES), fc.array(step, { minLength: 3, maxLength: 6 }), async (keys, steps) => {
+      const store = new SynodStore();
+      for (const each of keys) store.answer(run(put(each, each)));
+      const first = store.answer(run(...steps));
+      if (first.type !== "transaction") return;
+      const again = await addRecords(
+        {
+          async *chunks(query, convert) {
+            const { items, more } = store.state.answer({ ...query, type: "range" }) as RangeResult;
+            yield { parts: [convert(items)], count: items.length, more };
           },
-          run(...steps),
-          { ...withoutRecords(first), repeated: true },
-        );
-        expect(plain(again.results)).toEqual(plain(first.results));
-      },
-    ),
+          compute: async (work) => finish(work),
+          reserve: () => {},
+        },
+        run(...steps),
+        { ...withoutRecords(first), repeated: true },
+      );
+      expect(plain(again.results)).toEqual(plain(first.results));
+    }),
     { numRuns: 1_500 },
   ));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InvariantError } from "../../../../src/base/codec/assert.ts";
 import { Applier } from "../../../../src/engine/member/apply/applier.ts";
@@ -269,9 +269,9 @@ describe("one run of the applier", () => {
     expect((world.applier.state as StoreState).counts.keys).toBe(0);
   });
 
-  it("leads to the same state and results wherever it stops", () => {
+  it("leads to the same state and results wherever it stops", async () => {
     const someEntries = fc.array(fc.integer({ min: 0, max: 200 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(someEntries, fc.array(fc.nat({ max: 6 }), { minLength: 1, maxLength: 5 }), (counts, lookMs) => {
         const values = counts.map((count, index) => writes(`k${index}.`, count));
         const [inOne, inMany] = [new ApplierWorld(), new ApplierWorld()];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InvariantError } from "../../../../src/base/codec/assert.ts";
 import { HeldMessages } from "../../../../src/engine/member/peers/held-messages.ts";
@@ -30,12 +30,12 @@ describe("messages that wait for a record (rule 5, durable first)", () => {
     expect(held.mustWait(after(4))).toBe(true);
   });
 
-  it("are sent exactly once and in order, with the first sync that covers their record", () => {
+  it("are sent exactly once and in order, with the first sync that covers their record", async () => {
     const rising = fc.array(fc.nat({ max: 3 }), { maxLength: 20, size: "max" }).map((steps) => {
       let sum = 0;
       return steps.map((step) => (sum += step));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(rising, rising, (records, syncs) => {
         const held = new HeldMessages();
         const messages = records.map((record, nonce) => after(record, nonce));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { STANDINGS } from "../../../../src/engine/member/peers/state-report.ts";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
@@ -156,8 +156,8 @@ function decodesOrRefuses(bytes: Uint8Array): void {
 }
 
 describe("messages between members", () => {
-  it("survive encoding and decoding", () => {
-    fc.assert(
+  it("survive encoding and decoding", async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, (message) => {
         expect(comparable(decodePeerMessage(encodePeerMessage(message, STORE.results), STORE.results))).toEqual(
           comparable(message),
@@ -176,8 +176,8 @@ describe("messages between members", () => {
     expect(decoded).toMatchObject({ answers: [{ outcome: expect.any(SynodError) }] });
   });
 
-  it("are rejected if they are truncated or followed by more bytes", () => {
-    fc.assert(
+  it("are rejected if they are truncated or followed by more bytes", async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.nat(), (message, at) => {
         const bytes = encodePeerMessage(message, STORE.results);
         expect(() => decodePeerMessage(bytes.subarray(0, at % bytes.length), STORE.results)).toThrow(DecodeError);
@@ -186,8 +186,8 @@ describe("messages between members", () => {
     );
   });
 
-  it("of random bytes are decoded or rejected with a DecodeError", () => {
-    fc.assert(
+  it("of random bytes are decoded or rejected with a DecodeError", async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: KINDS }), fc.uint8Array({ maxLength: 200 }), (kind, rest) => {
         decodesOrRefuses(Uint8Array.of(kind, ...rest));
       }),
@@ -195,8 +195,8 @@ describe("messages between members", () => {
     );
   });
 
-  it("with a flipped byte are decoded or rejected with a DecodeError", () => {
-    fc.assert(
+  it("with a flipped byte are decoded or rejected with a DecodeError", async () => {
+    await fc.assert(
       fc.property(anyPeerMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
         const bytes = encodePeerMessage(message, STORE.results).slice();
         bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ flip;

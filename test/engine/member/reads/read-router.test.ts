@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../../src/base/errors/table.ts";
@@ -225,7 +225,7 @@ describe("linearizable reads", () => {
     expect(world.router.held).toBe(0);
   });
 
-  it("are answered exactly once, and see every slot that was chosen before they began", () => {
+  it("are answered exactly once, and see every slot that was chosen before they began", async () => {
     const anyStep = fc.oneof(
       { weight: 3, arbitrary: fc.record({ do: fc.constant("submit" as const) }) },
       { weight: 3, arbitrary: fc.record({ do: fc.constant("route" as const), knowsLeader: fc.boolean() }) },
@@ -241,7 +241,7 @@ describe("linearizable reads", () => {
       { weight: 2, arbitrary: fc.record({ do: fc.constant("apply" as const), slots: fc.nat({ max: 4 }) }) },
       fc.record({ do: fc.constant("wait" as const), ms: fc.nat({ max: 2_000 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
         const world = new ReadWorld();
         /** The highest chosen slot, which the core names for a read. */

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AwakeTime } from "../../../../src/engine/member/time/awake-time.ts";
 
@@ -17,8 +17,8 @@ describe("awake time", () => {
     expect(awake.advance(60_010)).toBe(10 + MAX_STEP_MS + 10);
   });
 
-  it("never decreases, and grows by one maximum step at most, whatever the clock says", () => {
-    fc.assert(
+  it("never decreases, and grows by one maximum step at most, whatever the clock says", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ min: -1e9, max: 1e9, noNaN: true })), (times) => {
         const awake = new AwakeTime(0, MAX_STEP_MS);
         let last = 0;

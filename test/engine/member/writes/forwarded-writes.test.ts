@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { encodePeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
@@ -63,9 +63,9 @@ function largeResult(): Result {
 }
 
 describe("a batch of forwarded writes", () => {
-  it("is answered in one message if all outcomes come in one turn", () => {
+  it("is answered in one message if all outcomes come in one turn", async () => {
     const commands = [0, 1, 2, 3, 4, 5];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(commands, { minLength: commands.length }), (order) => {
         const leader = new Leader();
         leader.take(7, commands);

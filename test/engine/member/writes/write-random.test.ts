@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
@@ -139,8 +139,8 @@ class Play {
 }
 
 describe("writes under random events", () => {
-  it("are answered exactly once, never with a false refusal, and only sent twice if that is safe", () => {
-    fc.assert(
+  it("are answered exactly once, never with a false refusal, and only sent twice if that is safe", async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
         const play = new Play();
         for (const step of steps) play.step(step);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
 import { loggedAtOf } from "../../../../src/engine/state/commands.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
@@ -94,13 +94,13 @@ describe("a leader's writes", () => {
     expect(world.sentKeys).toEqual([["a"], ["b"]]);
   });
 
-  it("are all proposed, in order and within every limit, whatever their sizes", () => {
+  it("are all proposed, in order and within every limit, whatever their sizes", async () => {
     const limits = fc.record({
       batchCommands: fc.integer({ min: 1, max: 5 }),
       batchBytes: fc.integer({ min: 1, max: 200 }),
       turnBytes: fc.integer({ min: 1, max: 400 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(limits, fc.array(fc.nat({ max: 120 }), { maxLength: 30, size: "max" }), (bounds, sizes) => {
         const world = leading(bounds);
         sizes.forEach((size, index) => world.submit(put(String(index), "v".repeat(size))));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
@@ -25,7 +25,7 @@ it("reads the values of many batches at once, up to a slot or a size", async () 
 it("reads the value that was written last, whatever the order of the slots and across restarts", async () => {
   const slots = fc.tuple(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 4 }));
   const step = fc.oneof({ weight: 6, arbitrary: fc.array(slots, { minLength: 1, maxLength: 3 }) }, fc.constant(null));
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 25, size: "max" }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 25, size: "max" }), async (steps) => {
     const disk = new SimulatedDisk();
     let boot = await Boot.start(disk, { segmentBytes: 4_096 });
     const newest = new Map<number, string>();

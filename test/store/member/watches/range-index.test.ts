@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RangeIndex } from "../../../../src/store/member/watches/range-index.ts";
 import { includesKey, type KeyRange, keysWithPrefix, ONE_KEY, TO_THE_END } from "../../../../src/store/key-range.ts";
@@ -11,13 +11,13 @@ const range = fc.oneof(
   fc.tuple(key, key).map(([start, end]): KeyRange => ({ start, end })),
 );
 
-test("it finds exactly the ranges that contain a key, even after some were removed", () => {
+test("it finds exactly the ranges that contain a key, even after some were removed", async () => {
   const steps = fc.array(fc.tuple(range, fc.boolean()), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       steps,
       fc.array(key, { minLength: 5 }),
-      fc.infiniteStream(fc.double({ min: 0, max: 0.99 })),
+      fc.iterator(fc.double({ min: 0, max: 0.99 })),
       (all, keys, random) => {
         const index = new RangeIndex<KeyRange>(() => random.next().value as number);
         for (const [one] of all) index.add(one);

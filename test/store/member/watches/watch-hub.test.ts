@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
@@ -335,8 +335,8 @@ class RandomRun {
   }
 }
 
-test("whatever happens, every watch gets each of its changes once and in order (rule 24, watches without gaps)", () => {
-  fc.assert(
+test("whatever happens, every watch gets each of its changes once and in order (rule 24, watches without gaps)", async () => {
+  await fc.assert(
     fc.property(someSteps, fc.constantFrom(0, 0.3, 1, 5), (steps, stepMs) => {
       const run = new RandomRun(stepMs);
       for (const step of steps) run.perform(step);
