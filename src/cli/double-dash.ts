@@ -6,6 +6,7 @@ import type { Command } from "commander";
  */
 export function requireSeparator(self: Command): void {
   const command = self.processedArgs.at(-1) as readonly string[];
+  if (command[0] === "") self.error("error: the command is empty");
   const after = wordsAfterSeparator(self);
   // Allow an earlier `--` if a lock name or value starts with a dash, because there is no other way to pass one.
   const protectsDash = after.slice(0, Math.max(0, after.length - command.length)).some((word) => word.startsWith("-"));

@@ -72,7 +72,7 @@ export function kvCommand(): Command {
         "fail unless the diff is the one for which `synod kv diff` printed this",
         parseDigest,
       )
-      .action(async (text, path, flags) => (await import("./kv/apply.ts")).apply(text, path, flags)),
+      .action(async (text, path, flags, command) => (await import("./kv/apply.ts")).apply(text, path, flags, command)),
     withEndpoint(new Command("history"))
       .description("show who changed the keys of a prefix, when and how: the latest and the largest writes")
       .argument("[prefix]", "list only writes to keys with this prefix", "")

@@ -35,4 +35,5 @@ export function logLevelOption(what = "the least important messages to log"): Op
 /** Without the slash, `config` would also cover `configs/a`, and an unset variable would cover all keys. */
 export function requireDirectoryPrefix(prefix: string, command: Command): void {
   if (!prefix.endsWith("/")) command.error('error: with a directory, the prefix must end with "/", such as config/');
+  if (/^\.\.?\//.test(prefix)) command.error("error: the prefix looks like a path. Give the prefix first, without ./");
 }

@@ -1,10 +1,9 @@
 // `synod watch` with a command or a directory.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { DirectoryCopy } from "../backup/apply/directory-copy.ts";
+import { updateCopy } from "../backup/apply/directory-copy.ts";
 import { KeyDirectory } from "../backup/apply/key-directory.ts";
 import { toJson } from "../backup/export/format.ts";
 import { writing } from "../backup/files/local-files.ts";
@@ -26,6 +25,7 @@ import { printNotice } from "./output.ts";
 /** Changes that never pause delay a run by at most this many times --debounce. */
 const MAX_DELAYS = 10;
 const SKIPS = "synod: --dir skips synod's own keys, keys with a lease or a TTL, and names that begin with a dot.\n";
+const NO_KEYS = "synod: this cluster has no key with the prefix, so it may be the wrong one. No file is deleted.\n";
 
 export interface RunFlags {
   readonly dir?: string;
@@ -40,22 +40,30 @@ export async function watchAndRun(
   { dir, debounce }: RunFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const { copy, keeps } = dir === undefined ? {} : await writing(`to ${dir}`, async () => openCopy(dir, prefix));
+  const { update, keeps } = dir === undefined ? {} : await openCopy(dir, prefix);
   const scope = { ...rootScope(client), format: BYTES };
   using mirror = await untilSuccess({ clock: systemClock, signal }, () => startMirror(scope, prefix, {}, keeps));
   let [changed, changedMs, woken] = [new Set(mirror.keys()), 0, new AbortController()];
+  /** Aborts when the client leaves the last cluster in which the prefix had keys. */
+  let keysLeft = mirror.size > 0 ? client.clusterLeft : null;
   mirror.onChange((keys) => {
     for (const key of keys) changed.add(key);
+    if (mirror.size > 0) keysLeft = client.clusterLeft;
     changedMs = performance.now();
     woken.abort();
   });
   for (;;) {
-    // Take the directory's content and the command's input in one turn of the event loop, so both have one revision.
-    const updated = writing(`to ${dir}`, async () => copy?.update(mirror, changed));
-    const input = inputOf(mirror.revision, [...changed], command.length > 0 ? [...mirror] : []);
-    [changed, woken] = [new Set(), new AbortController()];
-    await updated;
-    if (command.length > 0 && !signal.aborted) await run(command, input);
+    woken = new AbortController();
+    // A new or wrong cluster is empty too. So believe that all keys are gone only if this has seen them go.
+    const isInDoubt = mirror.size === 0 && keysLeft?.aborted !== false;
+    if (isInDoubt && (update !== undefined || keysLeft !== null)) printNotice(NO_KEYS);
+    if (!isInDoubt || keysLeft === null) {
+      // Take the directory's content and the command's input in one turn of the event loop, so both have one revision.
+      const input = inputOf(mirror.revision, [...changed], command.length > 0 ? [...mirror] : []);
+      changed = new Set();
+      if (!isInDoubt) await update?.(mirror);
+      if (command.length > 0 && !signal.aborted) await run(command, input);
+    }
     await pause(systemClock, Infinity, AbortSignal.any([signal, woken.signal]));
     const lastMs = performance.now() + MAX_DELAYS * toMs(debounce);
     const leftMs = (): number => Math.min(changedMs + toMs(debounce), lastMs) - performance.now();
@@ -64,12 +72,22 @@ export async function watchAndRun(
   }
 }
 
-function openCopy(path: string, prefix: string): { copy: DirectoryCopy; keeps: Keeps } {
-  mkdirSync(path, { recursive: true });
-  const directory = new KeyDirectory(path, prefix);
+interface Copy {
+  /** Writes all files before it first waits. It prints only the messages that its previous call did not have. */
+  update(mirror: ReadonlyMap<string, Uint8Array>): Promise<void>;
+  readonly keeps: Keeps;
+}
+
+async function openCopy(path: string, prefix: string): Promise<Copy> {
+  const directory = await writing(`to ${path}`, async () => KeyDirectory.forWriting(path, prefix));
   printNotice(SKIPS);
+  let said = new Set<string>();
   return {
-    copy: new DirectoryCopy(directory, ({ message }) => printNotice(`synod: a key has no file. ${message}\n`)),
+    update: async (mirror) => {
+      const messages = new Set(await writing(`to ${path}`, async () => updateCopy(directory, mirror)));
+      for (const message of messages) if (!said.has(message)) printNotice(`synod: ${message}\n`);
+      said = messages;
+    },
     keeps: ({ key, lease }) => lease === null && !directory.isHidden(keyBytes(key, "key")),
   };
 }
@@ -87,7 +105,10 @@ async function run([program = "", ...args]: readonly string[], input: Iterable<s
   // Without a terminal, give the command a process group, so that a signal reaches its children too.
   const detached = process.platform !== "win32" && !hasControllingTerminal();
   const child = spawn(program, args, { env: commandEnvironment(), detached, stdio: ["pipe", "inherit", "inherit"] });
+  let isStopped = false;
   const forget = onStopSignal((name) => {
+    printNotice(`synod: waiting for ${printable(program)} to end.\n`);
+    isStopped = true;
     // A terminal has sent Ctrl-C to the command already.
     if (detached || name !== "SIGINT") signalProcess((detached ? -1 : 1) * Number(child.pid), name);
   });
@@ -96,6 +117,6 @@ async function run([program = "", ...args]: readonly string[], input: Iterable<s
   const [code, name] = await once(child, "exit")
     .catch(({ message }: Error) => Promise.reject(badRequest(`Cannot run ${program}: ${message}.`)))
     .finally(forget);
-  if (code !== 0)
+  if (code !== 0 && !isStopped)
     printNotice(`synod: ${printable(program)} has failed with the exit code ${code ?? exitCodeOf(name)}.\n`);
 }

@@ -34,7 +34,9 @@ it("exports each value byte for byte, and touches no file a second time", async 
   await client.put("p/j.last", "", { ttlMs: 60_000 });
   await client.put("p/j.last-tick~synod", "", { ownKeys: true });
   const output = await person.run("synod kv export p/ --dir d");
-  expect(output).toMatch(/1 key whose names begin.*\n.*2 keys of locks.*\n.*were there before.*"p\/old"\nExported 3/);
+  expect(output).toMatch(
+    /1 key with a name that begins.*\n.*2 keys of locks.*\n.*1 file without a key: "old"\nExported 3/,
+  );
   expect(fs.globSync("**/{.,}*", { cwd: path("") }).sort()).toEqual(["a", "a-b", "a/b c", "a/z", "a/z/-", "old"]);
   const seen = () => Object.keys(values).map((name) => [fs.readFileSync(path(name)), fs.statSync(path(name)).ino]);
   const first = seen();
@@ -45,14 +47,22 @@ it("exports each value byte for byte, and touches no file a second time", async 
   expect(await person.run("synod kv diff p/ d")).toContain("0 keys to create, 0 to change, 0 to delete.");
 });
 
-it.for(["p/", "p/../out", "p/x/./y", "p//etc", "p/x/", "p/x\0", `p/${"ü".repeat(128)}`, "p/a/below", "p/\udcff"])(
-  "exports nothing beside the key %j",
-  async (key) => {
-    const { person, path } = await atWork({ "p/a": "", [key]: "" });
-    expect(await person.run("synod kv export p/ --dir d", 1)).toMatch(/^SYNOD_ERR_BAD_REQUEST: .* cannot be/);
-    expect([fs.readdirSync(path("")), fs.existsSync(path("../out"))]).toEqual([[], false]);
-  },
-);
+it.for([
+  "p/",
+  "p/../out",
+  "p/x/./y",
+  "p//etc",
+  "p/x/",
+  "p/x\0",
+  `p/${"ü".repeat(128)}`,
+  `p/${"long/".repeat(900)}x`,
+  "p/a/below",
+  "p/\udcff",
+])("exports nothing beside the key %j", async (key) => {
+  const { person, path } = await atWork({ "p/a": "", [key]: "" });
+  expect(await person.run("synod kv export p/ --dir d", 1)).toMatch(/^SYNOD_ERR_BAD_REQUEST: .* cannot be/);
+  expect([fs.readdirSync(path("")), fs.existsSync(path("../out"))]).toEqual([[], false]);
+});
 
 it.for(["a", "a/secret"])("reads and writes nothing through the link %s", async (name) => {
   const { person, path, content } = await atWork({ "p/a/secret": "key" }, { "../outside/secret": "mine" });
@@ -126,6 +136,7 @@ it("refuses a wrong directory or prefix, and changes nothing", async () => {
     ["p/ d/large", 1, "larger than a value"],
     ["p/ d/pipe", 1, "must be a plain file"],
     ["p d/other", 2, 'must end with "/"'],
+    ["./d/other/ d/other", 2, "looks like a path"],
     ['"" d/other', 2, 'must end with "/"'],
   ] as const)
     expect(await person.run(`synod kv apply --prune --yes ${words}`, code)).toContain(message);
@@ -159,6 +170,16 @@ it("writes what it has shown, even if a file changes during the question", async
   expect(await content()).toEqual({ "p/a": "shown" });
 });
 
+it("leaves no key in the way of a file, and says how to undo --prune", async () => {
+  const keys = { "p/a": "1", "p/b/c": "1", "p/same": "" };
+  const { person, content } = await atWork(keys, { "a/x": "2", b: "2", same: "" });
+  expect(await person.run("synod kv apply p/ d --yes", 1)).toContain('"p/a" has no file, and one name');
+  const [undo] = /synod kv revert.*/.exec(await person.run("synod kv apply p/ d --yes --prune")) ?? [];
+  expect(await content()).toEqual({ "p/a/x": "2", "p/b": "2", "p/same": "" });
+  await person.run(`${undo} --yes`);
+  expect(await content()).toEqual(keys);
+});
+
 it("a digest outlasts a compaction, but no change of a key or a file", async () => {
   const { client, person, path, content } = await atWork({ "p/a": "1", "p/b": "1", "p/c": "" }, { a: "2", b: "1" });
   const [, digest] = /^Digest: (.*)$/m.exec(await person.run("synod kv diff p/ d", 22)) ?? [];
@@ -168,8 +189,10 @@ it("a digest outlasts a compaction, but no change of a key or a file", async () 
     expect(await person.run(line, 21)).toContain("not the one of --if-digest");
     await client.compact((await client.put(key, "1")).revision);
   }
-  fs.writeFileSync(path("a"), "3");
-  await person.run(line, 21);
+  for (const other of ["3", "1"]) {
+    fs.writeFileSync(path("a"), other);
+    await person.run(line, 21);
+  }
   fs.writeFileSync(path("a"), "2");
   await person.run(line);
   expect(await content()).toEqual({ "p/a": "2", "p/b": "1", "p/c": "" });
@@ -207,6 +230,22 @@ it("an import reads by pages, needs no disk for its input, and refuses a repeate
   const before = service.requests;
   expect(await person.run("synod kv import < d/once")).toMatch(/several steps.\nImported 1000 keys/);
   expect(service.requests - before).toBeLessThan(30);
+});
+
+it("what an import takes from Consul can be exported as files", async () => {
+  const entries = [
+    ["p/", ""],
+    ["p/a/", ""],
+    ["p/a/b", "YQ=="],
+  ].map(([key, value]) => ({ key, value, flags: 0, namespace: "n" }));
+  const { person, content } = await atWork({}, { file: JSON.stringify(entries) });
+  expect(await person.run("synod kv import d/file")).toMatch(
+    /namespace.*\n.*2 keys with which Consul marks.*\nImported 1 key.\n$/,
+  );
+  expect(await content()).toEqual({ "p/a/b": "a" });
+  await person.run("synod kv export p/ --dir e");
+  expect(await person.run("synod kv export p/ --dir d/file", 1)).toContain("is a file, not a directory");
+  expect(await person.run("synod kv revert p/ --undo e", 1)).toContain("e is a directory");
 });
 
 it("an import finds the keys that lie far apart in the cluster", async () => {

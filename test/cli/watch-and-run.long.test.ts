@@ -5,7 +5,7 @@ import { end } from "../backup/archiver/archiving.ts";
 import { Person } from "../backup/revert/person.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
-it("follows a cluster that starts late, compacts during an outage, and is restored", async () => {
+it("follows a cluster that starts late, compacts during an outage, and is restored after an empty one", async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const person = new Person({ SYNOD_ENDPOINT: address });
   const serve = (data: string) => person.start(`synod node --name a --data ${data} --without-key --peers a=${address}`);
@@ -28,6 +28,11 @@ it("follows a cluster that starts late, compacts during an outage, and is restor
   await expect.poll(seen).toEqual(["2", ["a", "c"]]);
 
   await end(second, "SIGKILL");
+  const empty = serve("empty");
+  await watch.says(/may be the wrong one/);
+  expect(seen()).toEqual(["2", ["a", "c"]]);
+
+  await end(empty, "SIGKILL");
   await person.run(`synod backup restore saved --name a --data restored --address ${address}`);
   serve("restored");
   await expect.poll(seen).toEqual(["1", ["a", "b"]]);

@@ -78,6 +78,44 @@ it("keeps a directory up to date, and deletes only its own files, also after a r
   expect(files()).toEqual([".", "a", "link", "mine", "secret"]);
 });
 
+it("loses no file of somebody else, and repairs the directory before each run", async () => {
+  const { client, person, path, read, runs, files } = await atWork();
+  fs.mkdirSync(path("d"));
+  for (const name of ["other", "same", "stale"]) fs.writeFileSync(path(`d/${name}`), name);
+  const names = ["other", "same", "edited", "removed", `${"long/".repeat(900)}x`];
+  await client.transaction({ then: names.map((name) => ({ put: `p/${name}`, value: "same" })) });
+  const watch = person.start("synod watch p/ --dir d --debounce 0 -- sh -c 'cat >> runs'");
+  await expect.poll(() => runs().length).toBe(1);
+  await watch.says(/cannot be the name[^]*replaces the file "other"[^]*1 file without a key: "stale"/);
+  fs.writeFileSync(path("d/edited"), "mine");
+  fs.rmSync(path("d/removed"));
+  await client.transaction({ then: ["other", "same", "edited"].map((name) => ({ delete: `p/${name}` })) });
+  await expect.poll(() => runs().length).toBe(2);
+  expect(files()).toEqual([".", "edited", "removed", "same", "stale"]);
+  expect([read("d/edited"), read("d/.synod-replaced/other")]).toEqual(["mine", "other"]);
+  await client.delete({ prefix: "p/" });
+  await expect.poll(files).toEqual([".", "edited", "same", "stale"]);
+});
+
+it("deletes the temporary files of a killed watch, but no file for a cluster without keys", async () => {
+  const { client, person, path, runs, files } = await atWork();
+  await client.put("p/a", "1");
+  const line = "synod watch p/ --dir d -- sh -c 'cat >> runs'";
+  const first = person.start(line);
+  await expect.poll(() => runs().length).toBe(1);
+  first.child.kill("SIGKILL");
+  await first.ended;
+  const [list = ""] = fs.globSync(".synod-*.json", { cwd: path("d") });
+  fs.mkdirSync(path("d/b"));
+  fs.writeFileSync(path(`d/b/${list.replace(".json", "-1.tmp")}`), "");
+  await client.delete("p/a");
+  const second = person.start(line);
+  await second.says(/may be the wrong one/);
+  expect(files()).toEqual([".", "a"]);
+  await client.put("p/b", "1");
+  await expect.poll(files).toEqual([".", "b"]);
+});
+
 it("refuses wrong usage at once", async () => {
   const { person } = await atWork();
   for (const [words, code, message] of [
@@ -86,6 +124,7 @@ it("refuses wrong usage at once", async () => {
     ["p --dir d", 2, 'must end with "/"'],
     ["p/ --json -- true", 2, "does not go with"],
     ["p/ --debounce 1", 2, "needs a command"],
+    ["p/ -- ''", 2, "the command is empty"],
     ["p/ -- no-such-program", 1, "Cannot run no-such-program"],
   ] as const)
     expect(await person.run(`synod watch ${words}`, code)).toContain(message);

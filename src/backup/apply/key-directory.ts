@@ -1,17 +1,25 @@
 import { isUtf8 } from "node:buffer";
-import { randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { printableJson, quoteBytes } from "../../base/text/printable.ts";
+import { count, printableJson, quoteBytes } from "../../base/text/printable.ts";
 import { MAX_KEY_BYTES } from "../../store/limits.ts";
 
-export const HIDDEN = "whose names begin with a dot";
+export const HIDDEN = "with a name that begins with a dot";
 
 const MAX_NAME_BYTES = 255;
+/** The system's limit on a path, less room for the names of temporary files. */
+const MAX_PATH_BYTES = (process.platform === "linux" ? 4096 : 1024) - 80;
+const NAMED_FILES = 10;
 const UNFIT_NAME = /^\.{0,2}$|\0/;
 const UNFIT_ON_WINDOWS = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/iu;
+
+/** The directories on the way to a file, such as `a` and `a/b` for `a/b/c`. */
+export function parentsOf(name: string): string[] {
+  return Array.from(name.matchAll(/\//g), ({ index }) => name.slice(0, index));
+}
 
 /**
  * A directory with one file for each key of a prefix. A file's name is the rest of its key, with slashes on every
@@ -20,20 +28,37 @@ const UNFIT_ON_WINDOWS = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)
 export class KeyDirectory {
   readonly prefix: Buffer;
   readonly root: string;
+  /** How the names of synod's own files begin. It differs for each prefix, so that several can share a directory. */
+  readonly ownName: string;
 
   /** The directory must exist. */
   constructor(path: string, prefix: string) {
     this.root = fs.realpathSync.native(path);
     this.prefix = Buffer.from(prefix);
+    this.ownName = `.synod-${hash("sha256", prefix).slice(0, 12)}`;
+  }
+
+  /** Creates the directory if it is missing, and deletes the temporary files of a writer that was killed. */
+  static forWriting(path: string, prefix: string): KeyDirectory {
+    if (fs.statSync(path, { throwIfNoEntry: false })?.isFile()) throw badRequest(`${path} is a file, not a directory.`);
+    fs.mkdirSync(path, { recursive: true });
+    const directory = new KeyDirectory(path, prefix);
+    for (const name of directory.names())
+      if (basename(name).startsWith(`${directory.ownName}-`)) directory.remove(name);
+    return directory;
   }
 
   keyOf(name: string): Buffer {
     return Buffer.concat([this.prefix, Buffer.from(name)]);
   }
 
+  restOf(key: Uint8Array): string {
+    return Buffer.from(key.subarray(this.prefix.length)).toString();
+  }
+
   /** Whether a part of the key after the prefix begins with a dot, as `.git` does. */
   isHidden(key: Uint8Array): boolean {
-    return /(^|\/)\.(?!\.?(\/|$))/.test(Buffer.from(key.subarray(this.prefix.length)).toString());
+    return /(^|\/)\.(?!\.?(\/|$))/.test(this.restOf(key));
   }
 
   /** Throws `SYNOD_ERR_BAD_REQUEST` if no file can have the key's name. */
@@ -43,7 +68,8 @@ export class KeyDirectory {
       UNFIT_NAME.test(part) ||
       Buffer.byteLength(part) > MAX_NAME_BYTES ||
       (process.platform === "win32" && UNFIT_ON_WINDOWS.test(part));
-    if (isUtf8(rest) && !rest.toString().split("/").some(isUnfit)) return rest.toString();
+    const fits = Buffer.byteLength(this.root) + rest.length < MAX_PATH_BYTES;
+    if (fits && isUtf8(rest) && !rest.toString().split("/").some(isUnfit)) return rest.toString();
     throw badRequest(`The key ${quoteBytes(key)} cannot be the name of a file.`);
   }
 
@@ -60,6 +86,15 @@ export class KeyDirectory {
     return names.sort(Buffer.compare).map(String);
   }
 
+  /** A sentence about the files that are neither hidden nor `known`, if there are any. */
+  others(known: Pick<ReadonlySet<string>, "has">): string[] {
+    const names = this.names().filter((name) => !known.has(name) && !this.isHidden(this.keyOf(name)));
+    const first = names.slice(0, NAMED_FILES).map((name) => printableJson(name));
+    return names.length === 0
+      ? []
+      : [`The directory keeps ${count(names.length, "file")} without a key: ${first.join(", ")}`];
+  }
+
   /** Describes the file, if it exists. Throws `SYNOD_ERR_BAD_REQUEST` if something else is in its way. */
   check(name: string): fs.Stats | undefined {
     let [found, path]: [fs.Stats | undefined, string] = [undefined, ""];
@@ -70,7 +105,10 @@ export class KeyDirectory {
       if (found === undefined) return undefined;
       if (found.isSymbolicLink()) throw this.#problem(path, "is a link, and synod follows none");
       if (path === name ? !found.isFile() : !found.isDirectory())
-        throw this.#problem(path, `must be a ${path === name ? "plain file" : `directory for ${printableJson(name)}`}`);
+        throw this.#problem(
+          path,
+          `must be a ${path === name ? "plain file" : "directory"} for the key ${quoteBytes(this.keyOf(name))}. Move it away`,
+        );
       // On macOS and Windows, keys that differ only in case would otherwise share a file.
       if (process.platform !== "linux" && fs.realpathSync.native(whole) !== whole)
         throw this.#problem(path, "exists with another spelling");
@@ -78,24 +116,36 @@ export class KeyDirectory {
     return found;
   }
 
-  /** Reads a file as a value. */
-  read(name: string): Buffer {
+  /** Reads a file as a value. Null if it does not exist. */
+  read(name: string): Buffer | null {
     if (this.keyOf(name).length > MAX_KEY_BYTES) throw this.#problem(name, "has a path that is too long for a key");
-    if ((this.check(name)?.size ?? 0) > MAX_VALUE_BYTES)
+    const found = this.check(name);
+    if ((found?.size ?? 0) > MAX_VALUE_BYTES)
       throw this.#problem(name, `is larger than a value, which has at most ${MAX_VALUE_BYTES} bytes`);
-    return fs.readFileSync(join(this.root, name));
+    return found ? fs.readFileSync(join(this.root, name)) : null;
   }
 
-  /** Replaces a file in one step, unless it has this content already. It keeps its permissions. */
-  write(name: string, content: Uint8Array): void {
+  /** Gives a file a second name, in place of any file with that name. */
+  link(name: string, second: string): void {
+    this.remove(second);
+    fs.mkdirSync(dirname(join(this.root, second)), { recursive: true });
+    fs.linkSync(join(this.root, name), join(this.root, second));
+  }
+
+  /**
+   * Writes a file in one step, unless it has this content already. It keeps its permissions. Returns whether that
+   * replaced another content.
+   */
+  write(name: string, content: Uint8Array): boolean {
     const [found, path] = [this.check(name), join(this.root, name)];
-    if (found?.size === content.length && fs.readFileSync(path).equals(content)) return;
-    const partial = join(dirname(path), `.synod-${randomUUID()}.tmp`);
+    if (found?.size === content.length && fs.readFileSync(path).equals(content)) return false;
+    const partial = join(dirname(path), `${this.ownName}-${randomUUID()}.tmp`);
     fs.mkdirSync(dirname(path), { recursive: true });
     try {
       fs.writeFileSync(partial, content, { flag: "wx", mode: found ? 0o600 : 0o666 });
       if (found) fs.chmodSync(partial, found.mode & 0o777);
       fs.renameSync(partial, path);
+      return found !== undefined;
     } catch (error) {
       fs.rmSync(partial, { force: true });
       throw error;
@@ -106,8 +156,7 @@ export class KeyDirectory {
   remove(name: string): void {
     if (this.check(name) === undefined) return;
     fs.unlinkSync(join(this.root, name));
-    for (let parent = dirname(name); parent !== "." && this.#isEmpty(parent); parent = dirname(parent))
-      fs.rmdirSync(join(this.root, parent));
+    for (const parent of parentsOf(name).reverse()) if (this.#isEmpty(parent)) fs.rmdirSync(join(this.root, parent));
   }
 
   #isEmpty(name: string): boolean {

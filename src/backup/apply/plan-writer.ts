@@ -63,6 +63,7 @@ export class PlanWriter {
 
   /** Throws `SYNOD_ERR_PRECONDITION` at a key that has changed. */
   async run(atOnce: boolean, signal: AbortSignal, report: () => void): Promise<void> {
+    // A single transaction counts as a pass after all others, so that `reached` has all of its edits.
     for (const pass of atOnce ? [PASSES.length] : PASSES.keys()) {
       const edits = this.#editsWith((edit) => atOnce || passOf(edit) === pass);
       for await (const batch of inBatches(edits, this.#guards.length)) {
@@ -81,7 +82,7 @@ export class PlanWriter {
   /** The edits that a stopped `run` may have written. The plan must be sorted by key. */
   reached(): AsyncGenerator<Edit, void> {
     const { pass, key } = this.#reached;
-    return this.#editsWith((edit) => (passOf(edit) - pass || compareKeys(edit.key, key)) <= 0);
+    return this.#editsWith((edit) => (passOf(edit) === pass ? compareKeys(edit.key, key) <= 0 : passOf(edit) < pass));
   }
 
   async *#editsWith(test: (edit: Edit) => boolean): AsyncGenerator<Edit, void> {
@@ -92,7 +93,7 @@ export class PlanWriter {
     const pinned = batch.filter((edit) => !comesAndGoes(edit));
     const request = {
       if: pinned.map(({ key, modRevision }) => ({ key, modRevision })),
-      then: batch.map((edit) => stepOf(edit, (edit.before !== undefined) !== isSecondTry)),
+      then: batch.map((edit) => stepOf(edit, isSecondTry ? edit.before === undefined : edit.before !== undefined)),
     };
     const { succeeded, revision, results } = await this.#client.transaction(request, { guards: this.#guards });
     if (!succeeded) throw await conflictIn(this.#client, pinned);

@@ -47,7 +47,7 @@ export class Plan implements AsyncDisposable {
   #fileBytes = 0;
   #file: FileHandle | undefined;
 
-  /** A large plan goes to a file in `directory`. The image names one on the member's volume, as it has no other. */
+  /** A large plan goes to a file in `directory`. The container image sets the variable, as only its volume is writable. */
   constructor(directory = process.env["SYNOD_REVERT_DIR"]) {
     this.#directory = directory;
   }

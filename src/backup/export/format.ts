@@ -30,10 +30,10 @@ export const PAIR_FIELDS = {
   value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
 };
 const pairCheck = mapped(
-  object<Omit<Pair, "hasFlags">>({ ...PAIR_FIELDS, ttlMs: integerFrom(MIN_TTL_MS, MAX_TTL_MS), leased: boolean }, [
-    "key",
-    "value",
-  ]),
+  object<Omit<Pair, "hasExtras" | "isDirectory">>(
+    { ...PAIR_FIELDS, ttlMs: integerFrom(MIN_TTL_MS, MAX_TTL_MS), leased: boolean },
+    ["key", "value"],
+  ),
   (pair) => {
     if (pair.leased === true && pair.ttlMs !== undefined) throw badRequest("Give either ttlMs or leased.");
     return pair;
@@ -93,7 +93,10 @@ export async function* readLines<T extends KeyLine>(
     }
   }
   if (isOthers && keys === 0) return { exportedKeys: 0, revision: 0 };
-  if (end === null) throw badRequest(`The export in ${name} is incomplete: its last line is missing.`);
+  if (end === null)
+    throw badRequest(
+      `The export in ${name} is incomplete: ${keys === 0 ? "it is empty" : "its last line is missing"}.`,
+    );
   if (end.exportedKeys !== keys)
     throw badRequest(`The export in ${name} has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
   return end;

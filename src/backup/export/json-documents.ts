@@ -44,7 +44,9 @@ export async function* documentsIn(parts: AsyncIterable<string>, name: string): 
     }
     if (depth > 0) text += part.slice(from);
     if (text.length > MAX_DOCUMENT_MIB * 2 ** 20)
-      throw invalid(`Its JSON does not end within ${MAX_DOCUMENT_MIB} MiB. Export fewer keys at a time.`);
+      throw invalid(
+        `Its JSON does not end within ${MAX_DOCUMENT_MIB} MiB. Look for a missing bracket, or export fewer keys.`,
+      );
   }
   if (depth > 0) parse(text, "What begins there is incomplete. ");
 }

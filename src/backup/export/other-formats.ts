@@ -2,7 +2,6 @@
 import { keyOf, valueOf } from "../../api/bytes.ts";
 import { decodeBase64 } from "../../base/input/base64.ts";
 import {
-  anyObject,
   anything,
   badRequest,
   type Check,
@@ -19,8 +18,10 @@ export interface OtherPair {
   readonly value: Uint8Array;
   /** The key is on a granted lease, so it belongs to a running process. */
   readonly leased?: boolean;
-  /** The key comes from Consul, and had flags there. */
-  readonly hasFlags?: boolean;
+  /** The key comes from Consul, and had flags, a namespace or a partition there. */
+  readonly hasExtras?: boolean;
+  /** Consul's console makes such an empty key for each directory. It cannot be a file, and has no use here. */
+  readonly isDirectory?: boolean;
 }
 
 const base64 = mapped(text, (encoded, path) => {
@@ -35,18 +36,30 @@ const consulEntry = object<{ key: string; value: Buffer; flags: unknown; namespa
 );
 
 const consulExport: Check<OtherPair[]> = listOf(
-  mapped(consulEntry, ({ key, value, flags }) => ({ key: keyOf(key), value: valueOf(value), hasFlags: flags !== 0 })),
+  mapped(consulEntry, ({ key, value, flags, namespace, partition }) => ({
+    key: keyOf(key),
+    value: valueOf(value),
+    hasExtras: flags !== 0 || [namespace, partition].some((name) => name && name !== "default"),
+    isDirectory: key.endsWith("/") && value.length === 0,
+  })),
+);
+
+const etcdEntry = object<{ key: Buffer; value?: Buffer; [other: string]: unknown }>(
+  { key: base64, value: base64, lease: anything, create_revision: anything, mod_revision: anything, version: anything },
+  ["key"],
 );
 
 function etcdExport({ kvs = [], more }: Readonly<Record<string, unknown>>): OtherPair[] {
   if (more === true) throw badRequest("It is incomplete: etcd had more keys. Run `etcdctl get` without --limit.");
-  const entries = listOf(anyObject)(kvs, "kvs");
+  const entries = listOf(etcdEntry)(kvs, "kvs");
   // etcd leaves out an empty value, so one entry does not show whether the values were asked for.
   if (entries.length > 0 && !entries.some((entry) => "value" in entry))
-    throw badRequest("No key has a value. Run `etcdctl get` without --keys-only.");
-  return entries.map(({ key, value = "", lease = 0 }, index) => ({
-    key: keyOf(base64(key, `kvs[${index}].key`)),
-    value: valueOf(base64(value, `kvs[${index}].value`)),
+    throw badRequest(
+      "No key has a value. Run `etcdctl get` without --keys-only. If all values are empty, add a key that has one.",
+    );
+  return entries.map(({ key, value = Buffer.of(), lease = 0 }) => ({
+    key: keyOf(key),
+    value: valueOf(value),
     leased: Number(lease) !== 0,
   }));
 }

@@ -61,6 +61,10 @@ export function decodeKeys(parts: AsyncIterable<Uint8Array>, name = "The list of
 
 export async function* readKeys(path: string): Keys {
   const file = await reading(path, () => open(path));
+  if ((await file.stat()).isDirectory()) {
+    await file.close();
+    throw badRequest(`${path} is a directory. Give a file in it.`);
+  }
   return yield* decodeKeys(file.createReadStream({ highWaterMark: PART_BYTES }), path);
 }
 

@@ -96,10 +96,7 @@ export const ERRORS = {
     410,
     "The history of this revision was compacted. Read the current state, then continue from its revision.",
   ),
-  SYNOD_ERR_FUTURE_REVISION: final(
-    400,
-    "The store has not reached this revision yet. Omit the revision to use the latest one.",
-  ),
+  SYNOD_ERR_FUTURE_REVISION: final(400, "The store has not reached this revision yet. Give an earlier one."),
   SYNOD_ERR_UPDATING: temporary(
     503,
     "Some members still run a version of synod that does not support this request. Nothing was changed. Update them first.",

@@ -10,13 +10,14 @@ import { badRequest, type Check } from "./checks.ts";
 export const MAX_JSON_PARTS = LIMITS.jsonParts.value;
 
 const MAX_SEARCHED_LENGTH = 64 * 1024;
-const MAX_LOCATED_LENGTH = 256 * 1024;
+/** The search for a mistake takes about a second for each MiB, which a member must not spend on a request. */
+const MAX_LOCATED_LENGTH = { request: 4 * 1024, file: 8 * 1024 * 1024 };
 const [BACKSLASH, QUOTE, COLON, COMMA, BRACE, BRACKET] = Buffer.from('\\":,{[');
 
 export interface JsonOptions {
   /** Default: `MAX_JSON_PARTS`. */
   readonly maxParts?: number;
-  /** For the position in an error, if the text is a part of a file. Default: 1. */
+  /** The line of a user's file in which the text begins. Without it, a mistake in a long text may get no position. */
   readonly firstLine?: number;
   /** The second argument of `JSON.parse`. `source` is the text of a value that is no object and no list. */
   readonly reviver?: (name: string, value: unknown, context?: { readonly source?: string }) => unknown;
@@ -27,7 +28,7 @@ export interface JsonOptions {
  * on Windows write. Throws `SYNOD_ERR_BAD_REQUEST`, whose message quotes no value.
  */
 export function parseJson(json: string | Buffer, options: JsonOptions = {}): unknown {
-  const { maxParts = MAX_JSON_PARTS, firstLine = 1, reviver } = options;
+  const { maxParts = MAX_JSON_PARTS, firstLine, reviver } = options;
   const written = fieldsInText(typeof json === "string" ? Buffer.from(json) : json, maxParts);
   let value: unknown;
   try {
@@ -37,8 +38,10 @@ export function parseJson(json: string | Buffer, options: JsonOptions = {}): unk
     if (error instanceof RangeError) throw badRequest("The JSON is nested too deeply.");
     if (!(error instanceof SyntaxError)) throw error;
     // Report only the position, because the parsers' messages can quote JSON that holds a secret.
-    const { line, column } = positionOf(error, json.toString());
-    throw badRequest(`The JSON is malformed${line ? ` at line ${firstLine + line - 1}, column ${column}` : ""}.`);
+    const { line, column } = positionOf(error, json.toString(), MAX_LOCATED_LENGTH[firstLine ? "file" : "request"]);
+    throw badRequest(
+      `The JSON is malformed${line ? ` at line ${(firstLine ?? 1) + line - 1}, column ${column}` : ""}.`,
+    );
   }
   // Refuse duplicate fields, because `JSON.parse` silently drops the first, which could be the condition of a write.
   if (fieldsInValue(value) < written) throw badRequest(`The JSON has ${repeatedField(json)} twice in one object.`);
@@ -46,11 +49,15 @@ export function parseJson(json: string | Buffer, options: JsonOptions = {}): unk
 }
 
 /** V8 gives no position for an unexpected token, as after a trailing comma. A slower parser then finds it. */
-function positionOf({ message }: SyntaxError, text: string): Partial<Record<"line" | "column", number>> {
+function positionOf(
+  { message }: SyntaxError,
+  text: string,
+  maxLength: number,
+): Partial<Record<"line" | "column", number>> {
   const [, line, column] = /\(line (\d+) column (\d+)\)$/.exec(message) ?? [];
   if (line !== undefined) return { line: Number(line), column: Number(column) };
   try {
-    if (text.length <= MAX_LOCATED_LENGTH) parse(text);
+    if (text.length <= maxLength) parse(text);
     return {};
   } catch (error) {
     return error as object;

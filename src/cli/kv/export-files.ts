@@ -1,7 +1,5 @@
-import { mkdirSync } from "node:fs";
-import { posix } from "node:path";
 import { rangeOf } from "../../api/bytes.ts";
-import { HIDDEN, KeyDirectory } from "../../backup/apply/key-directory.ts";
+import { HIDDEN, KeyDirectory, parentsOf } from "../../backup/apply/key-directory.ts";
 import { LEASED, Skipped } from "../../backup/apply/skipped.ts";
 import { writing } from "../../backup/files/local-files.ts";
 import { badRequest } from "../../base/input/checks.ts";
@@ -23,9 +21,9 @@ export async function exportFiles(client: RawClient, prefix: string, path: strin
     }
   }
   const [names, skipped, { clusterLeft }] = [new Set<string>(), new Skipped(), client];
-  await writing(`to ${path}`, async () => {
-    mkdirSync(path, { recursive: true });
-    const directory = new KeyDirectory(path, prefix);
+  let replaced = 0;
+  const others = await writing(`to ${path}`, async () => {
+    const directory = KeyDirectory.forWriting(path, prefix);
     const reasonToSkip = ({ key, lease }: RangeItem): string | null =>
       directory.isHidden(key) ? HIDDEN : lease !== NO_LEASE || isOwnKey(key) ? LEASED : null;
     for await (const item of items({ only: "keys" })) {
@@ -38,20 +36,21 @@ export async function exportFiles(client: RawClient, prefix: string, path: strin
       for await (const item of items()) {
         clusterLeft.throwIfAborted();
         if (reasonToSkip(item) !== null) continue;
-        directory.write(directory.nameOf(item.key), item.value);
+        if (directory.write(directory.nameOf(item.key), item.value)) replaced += 1;
         report(`${(done += 1)} of ${names.size} keys`);
       }
     });
-    for (const key of directory.names().flatMap((name) => (names.has(name) ? [] : [directory.keyOf(name)])))
-      if (!directory.isHidden(key)) skipped.add("whose files were there before, and stay", key);
+    return directory.others(names);
   });
-  process.stderr.write(`${skipped}Exported ${count(names.size, "key")} at revision ${revision}.\n`);
+  const changes = replaced === 0 ? "" : `, and replaced the content of ${count(replaced, "file")}`;
+  const summary = `Exported ${count(names.size, "key")} at revision ${revision}${changes}.\n`;
+  process.stderr.write(skipped + [...others, summary].join("\n"));
 }
 
 /** The name of a key's file. Throws unless it can exist beside the files of earlier keys, which have these `names`. */
 function freeName(directory: KeyDirectory, key: Uint8Array, names: ReadonlySet<string>): string {
   const name = directory.nameOf(key);
-  for (let parent = posix.dirname(name); parent !== "."; parent = posix.dirname(parent))
+  for (const parent of parentsOf(name))
     if (names.has(parent))
       throw badRequest(`${printableJson(parent)} cannot be both a file and the directory of ${quoteBytes(key)}.`);
   directory.check(name);

@@ -1,6 +1,7 @@
 import { createReadStream, statSync } from "node:fs";
 import { isSameValue, Plan } from "../../backup/apply/plan.ts";
 import { inBatches } from "../../backup/apply/plan-writer.ts";
+import { Skipped } from "../../backup/apply/skipped.ts";
 import { type Pair, readExport } from "../../backup/export/format.ts";
 import { pairsOf } from "../../backup/export/key-lines.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
@@ -26,9 +27,11 @@ export async function importKeys(path: string, flags: PlanFlags): Promise<void> 
   const { clusterLeft } = client;
   const found = await reading(path, () => compare(client, pairsIn(path), plan)).catch(orAdvise(OUTSIDE_THE_POD));
   if (found.total === 0) throw badRequest("The export has no keys, so there is nothing to import.");
-  if (found.flagged > 0) narrator.warn(`synod has no flags, so those of ${count(found.flagged, "key")} are left out.`);
+  if (found.withExtras > 0)
+    narrator.warn(`The flags, namespace or partition of ${count(found.withExtras, "key")} from Consul are left out.`);
   // Show values only if there is a decision to make, because they may be secrets.
   if (found.overwritten > 0 || flags.dryRun) await showPlan(plan, limitOf(flags));
+  process.stderr.write(String(found.skipped));
   await announceSteps(plan, guards);
   if (flags.dryRun) return;
   if (found.overwritten > 0) {
@@ -37,7 +40,7 @@ export async function importKeys(path: string, flags: PlanFlags): Promise<void> 
   }
   const done = await writePlan("import", client, plan, { guards, clusterLeft });
   if (done === null) return;
-  const skipped = found.total - found.same - done.written;
+  const skipped = found.leased + plan.size - done.written;
   const notes = [
     `Imported ${count(done.written, "key")}.`,
     found.same > 0 && `Found ${found.same} with that value already.`,
@@ -46,7 +49,10 @@ export async function importKeys(path: string, flags: PlanFlags): Promise<void> 
   narrator.say(notes.filter(Boolean).join(" "));
 }
 
-async function* pairsIn(path: string): AsyncGenerator<Pair & { readonly after: Uint8Array }, void> {
+/** `inBatches` measures the value as `after`. */
+type Wanted = Pair & { readonly after: Uint8Array };
+
+async function* pairsIn(path: string): AsyncGenerator<Wanted, void> {
   if (path !== "-" && statSync(path).isDirectory())
     throw badRequest(`${path} is a directory. Give a file, or use \`synod kv apply\`.`);
   const name = path === "-" ? "standard input" : path;
@@ -59,20 +65,25 @@ async function* pairsIn(path: string): AsyncGenerator<Pair & { readonly after: U
 }
 
 /** Numbers of keys. `overwritten` ones would lose their value, or gain, lose or shorten a TTL. */
-type Found = Record<"total" | "same" | "overwritten" | "flagged", number>;
+type Found = Record<"total" | "same" | "overwritten" | "leased" | "withExtras", number> & { readonly skipped: Skipped };
 
 /** Fills the plan. It leaves out the keys of running processes, in the file or in the cluster. */
-function compare(client: RawClient, pairs: AsyncIterable<Pair>, plan: Plan): Promise<Found> {
+function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): Promise<Found> {
   return withProgress("comparing", async (report) => {
-    const found = { total: 0, same: 0, overwritten: 0, flagged: 0 };
+    const found = { total: 0, same: 0, overwritten: 0, leased: 0, withExtras: 0, skipped: new Skipped() };
     for await (const batch of inBatches(pairs)) {
       const records = await recordsOf(client, batch);
       const lines = await pairsOf(records, ttlsIn(client, "import"));
       const present = new Map(records.map((record, at) => [keyText(record.key), { ...record, ...lines[at] }]));
-      for (const { key, value, ttlMs, leased, hasFlags } of batch) {
+      for (const { key, value, ttlMs, leased, hasExtras, isDirectory } of batch) {
         const { value: before, ttlMs: leftMs, modRevision = 0, leased: isHeld } = present.get(keyText(key)) ?? {};
-        if (hasFlags) found.flagged += 1;
-        if (leased || isHeld) continue;
+        if (hasExtras) found.withExtras += 1;
+        if (isDirectory) found.skipped.add("with which Consul marks a directory", key);
+        else if (leased || isHeld) {
+          found.leased += 1;
+          found.skipped.add("with a lease", key);
+        }
+        if (isDirectory || leased || isHeld) continue;
         const isSame = isSameValue(before, value);
         const keepsTtl = ttlMs === undefined ? leftMs === undefined : ttlMs >= (leftMs ?? Infinity);
         if (before !== undefined && !(isSame && keepsTtl)) found.overwritten += 1;
@@ -97,5 +108,9 @@ async function recordsOf(client: RawClient, batch: readonly Pair[]): Promise<Ran
     });
   const rest = more ? keys.filter((key) => compareKeys(key, items.at(-1)?.key ?? Buffer.of()) > 0) : [];
   const singles = await Promise.all(rest.map(async (key) => ({ key, record: await client.get(key) })));
-  return [...items, ...singles.flatMap(({ key, record }) => (record === null ? [] : { ...record, key }))];
+  const wanted = new Set(keys.map(keyText));
+  return [
+    ...items.filter(({ key }) => wanted.has(keyText(key))),
+    ...singles.flatMap(({ key, record }) => (record === null ? [] : { ...record, key })),
+  ];
 }

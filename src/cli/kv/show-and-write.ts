@@ -16,6 +16,7 @@ import type { GuardFlags } from "./calls.ts";
 /** With a limit on keys, a longer diff of one key is left out too. */
 const BRIEF_CHARACTERS = 4_000;
 const BRIEF_KEYS = 10;
+const RUN_AGAIN = "Run the same command again to see and write the rest.";
 
 export interface PlanFlags extends GuardFlags {
   readonly limit?: number;
@@ -64,6 +65,8 @@ interface Writing {
   readonly clusterLeft: AbortSignal;
   /** Whether to give up the single transaction if the cluster is too full for it, and delete first. */
   readonly deletesFirst?: boolean;
+  /** What to do if it stops early. */
+  readonly advice?: string;
   readonly onStop?: (writer: PlanWriter) => Promise<void>;
 }
 
@@ -72,12 +75,12 @@ export async function writePlan(
   command: string,
   client: RawClient,
   plan: Plan,
-  { guards, clusterLeft, deletesFirst = false, onStop }: Writing,
+  { guards, clusterLeft, deletesFirst = false, advice = RUN_AGAIN, onStop }: Writing,
 ): Promise<PlanWriter | null> {
   const writer = new PlanWriter(client, plan, guards);
   const atOnce = await fitsOneTransaction(plan, guards);
   const state = (isExact: boolean): string =>
-    `The ${command} stopped after ${isExact ? "" : "at least "}${writer.written} of ${count(plan.size, "key")}. Run the same command again to see and write the rest.`;
+    `The ${command} stopped after ${isExact ? "" : "at least "}${writer.written} of ${count(plan.size, "key")}. ${advice}`;
   const interrupted = new AbortController();
   const interrupt = (name: string): void => interrupted.abort(name);
   const stops = (["SIGINT", "SIGTERM", "SIGHUP"] as const).filter((name) => !ignoredSignals.has(name));

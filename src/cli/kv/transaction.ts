@@ -27,7 +27,7 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const bytes = await reading(file, () => readAll(input, MAX_BYTES));
   if (bytes === null) throw badRequest(`The transaction has more than ${MAX_BYTES} bytes.`);
   const text = decodeText(bytes, file === "-" ? "Standard input" : file);
-  const request = anyObject(parseJson(text), "The transaction");
+  const request = anyObject(parseJson(text, { firstLine: 1 }), "The transaction");
   await using raw = connectRaw(flags.endpoint);
   const outcome = await sendTransaction(raw, request, flags);
   const { transaction, repeated } = outcome;

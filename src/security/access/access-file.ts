@@ -153,7 +153,7 @@ export function sha256(text: string): string {
  */
 export function parseAccessFile(json: string): AccessFile {
   try {
-    const file = accessFile(parseJson(json), "");
+    const file = accessFile(parseJson(json, { firstLine: 1 }), "");
     if (file.tokenKeys !== undefined && (file.audience === undefined || file.issuer === undefined))
       throw wrong("tokenKeys", "needs an audience and an issuer");
     const digests = (file.tokens ?? []).map((token) => token.sha256);

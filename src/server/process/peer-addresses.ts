@@ -52,7 +52,7 @@ export class PeerAddresses {
 
   async #listed(name: string): Promise<string | null> {
     if (this.#peersFile === undefined) return null;
-    const addresses = parseJson(await readText(this.#peersFile));
+    const addresses = parseJson(await readText(this.#peersFile), { firstLine: 1 });
     const known =
       typeof addresses === "object" && addresses !== null ? (addresses as Record<string, unknown>)[name] : undefined;
     return typeof known === "string" ? known : null;

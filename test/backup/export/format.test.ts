@@ -58,6 +58,8 @@ it.each([
   ["was saved as Latin-1", Buffer.from(LAST + PAIR, "latin1"), /f is not valid UTF-8 in line 2/],
   ["has text in place of Consul's base64", CONSUL.replace("/w==", "red!"), /list\[0\].value must be base64/],
   ["is only a page of etcd's keys", ETCD.replace('"count"', '"more":true,"count"'), /without --limit/],
+  ["has a misspelt field of etcd", ETCD.replace('"version"', '"leas"'), /Did you mean "lease"/],
+  ["is long, and has a trailing comma", CONSUL.replace("}", `},${" ".repeat(300_000)}`), /malformed at line 7/],
   ["has only etcd's keys", ETCD.replace(',"value":"/w=="', ""), /without --keys-only/],
 ])("an export that %s is refused", async (_what, file, message) => {
   await expect(read([Buffer.from(file)])).rejects.toThrow(message);
