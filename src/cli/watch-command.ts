@@ -16,6 +16,7 @@ import { pause } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { onSignals, onStopSignal } from "./child-command/signals.ts";
+import { addVariable } from "./child-command/environment.ts";
 import { connectRaw } from "./connect.ts";
 import { requireSeparator } from "./double-dash.ts";
 import { reportOnce } from "./endpoint.ts";
@@ -68,6 +69,7 @@ async function watch(prefix: string, command: string[], flags: WatchFlags, self:
   for (const name of runs ? ["current", "from", "json"] : ["debounce"])
     if (self.getOptionValueSource(name) === "cli")
       self.error(`error: --${name} ${runs ? "does not go with" : "needs"} a command or --dir`);
+  if (flags.endpoint !== undefined) addVariable("SYNOD_ENDPOINT", flags.endpoint);
   // Print only the warnings that `reportOutages` does not: about another cluster, and about a mirror that is refused.
   const report = reportOnce();
   await using client = connectRaw(flags.endpoint, (warning) => {

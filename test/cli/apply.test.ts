@@ -176,7 +176,8 @@ it("leaves no key in the way of a file, and says how to undo --prune", async () 
   expect(await person.run("synod kv apply p/ d --yes", 1)).toContain('"p/a" has no file, and one name');
   const [undo] = /synod kv revert.*/.exec(await person.run("synod kv apply p/ d --yes --prune")) ?? [];
   expect(await content()).toEqual({ "p/a/x": "2", "p/b": "2", "p/same": "" });
-  await person.run(`${undo} --yes`);
+  // The store of this test belongs to no cluster.
+  await person.run(`${undo?.replace("--if-cluster ''", "")} --yes`);
   expect(await content()).toEqual(keys);
 });
 

@@ -17,7 +17,7 @@ it("completes commands and options in bash, and leaves files to the shell", () =
   const answers = execFileSync("bash", ["-c", ASK], { encoding: "utf8", env: { ...process.env, SCRIPT } });
   expect(answers.split("\n")).toEqual([
     "kv",
-    "get put del list txn export import history revert",
+    "get put del list txn export import diff apply history revert",
     "--lock-key --lease",
     "",
     "",

@@ -12,6 +12,12 @@ const SWAP = {
   then: [{ get: "k/b" }, { put: "k/a", value: "3", returnPrevious: true }, { delete: "k/b" }],
 };
 
+const EXPORT = [
+  { key: "k/a", value: "3" },
+  { key: "k/b", value: "3" },
+  { exportedKeys: 2, revision: 1 },
+];
+
 /** The command, what it prints, how many revisions it writes, and how many leases it leaves. */
 it.each([
   ["kv put k/a 3", /^revision 4\n$/, 1, 1],
@@ -21,7 +27,7 @@ it.each([
   ["kv del k/a", /^revision 4\n$/, 1, 1],
   ["kv del k/ --prefix", /^revision 4 \(deleted 2 keys\)\n$/, 1, 1],
   ["kv txn", /^revision 4 \(succeeded\)\nread 1 of 1 key\nk\/b\t2\nwrote 1 key, which was\t2\ndeleted 1 key\n$/, 1, 1],
-  ["kv import", /^Imported 2 keys/, 1, 1],
+  ["kv import --yes", /^Imported 2 keys/m, 1, 1],
   ["kv revert k/ --revision 2 --yes", /2 keys/, 1, 1],
   ["compact", /^deleted the revisions before 3\n$/, 0, 1],
   ["lease grant", /^[0-9a-f]+\n$/, 0, 2],
@@ -32,7 +38,7 @@ it.each([
   const { url, port, service } = await startApi();
   for (const value of ["1", "2"]) service.change(["k/a", "k/b"], value);
   service.execute({ type: "grantLease", id: 0xan, ttlMs: 60_000, nonce: 0, retry: { kind: "none" } });
-  const input = line === "kv import" ? (await runSynod(url, ["kv", "export"])).output : JSON.stringify(SWAP);
+  const input = JSON.stringify(line.includes("import") ? EXPORT : SWAP);
   const { calls } = vi.spyOn(service, "write").mock;
   const lost = new Set<string>();
   const proxy = await tcpProxy(port, () => {

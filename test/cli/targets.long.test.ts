@@ -70,6 +70,9 @@ const REFUSALS: readonly (readonly [string, string, RegExp])[] = [
   ["kv revert", "typo/ --yes --revision 3", /No key has the prefix "typo\/"/],
   ["kv import", "export", /-production\n.*\n\+staging\n[^]*--yes/],
   ["kv import", "no-keys --yes", /has no keys/],
+  ["kv apply", "p/ empty --prune --yes", /would delete them all/],
+  ["kv apply", "p/ theirs --prune --yes", /would delete them all/],
+  ["kv apply", "p/ theirs", /\+somebody else's[^]*--yes/],
   ["kv del", "--prefix ''", /must not be empty/],
   ["compact", "999999", /SYNOD_ERR_FUTURE_REVISION/],
   ["lease revoke", "abc", /SYNOD_ERR_\w*LEASE/],
@@ -95,8 +98,8 @@ const REFUSALS: readonly (readonly [string, string, RegExp])[] = [
 ];
 
 /** These replace or delete no stored keys, history or backups. `backup job` serves the tests in test/e2e. */
-const OTHERS =
-  `kv get, kv put, kv list, kv txn, kv export, kv history, watch, lock, elect, locks, register, lease grant,
+const OTHERS = `kv get, kv put, kv list, kv txn, kv export, kv diff, kv history, watch, lock,
+  elect, locks, register, lease grant,
   lease renew, lease list, usage, status, check, chaos, dev list, dev add, dev stop, dev kill, dev pause, dev resume,
   dev start, completion, node, etcd, member list, member add, member promote, member move, member transfer-leadership,
   backup save, backup run, backup forget, backup job, fork clear, controller, view, secure init,
@@ -109,7 +112,7 @@ const nameOf = (command: Command): string =>
 /** Every option that an output names must exist for the command that printed it. */
 function expectOwnOptions(name: string, output: string): void {
   const own = leaves.find((command) => nameOf(command) === name)?.options.map(({ long }) => long);
-  expect(own, output).toEqual(expect.arrayContaining(output.match(/(?<=\s)--(?!help)[a-z-]+/g) ?? []));
+  expect(own, output).toEqual(expect.arrayContaining(output.match(/(?<=\s)--(?!help|-)[a-z-]+/g) ?? []));
 }
 
 it("covers every command", () => {

@@ -1,6 +1,6 @@
 // Walks every command that takes --endpoint. Its first connections are refused, as a network policy engine refuses
 // those of a new pod. It must say that it waits, and go on once the cluster can be reached.
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
@@ -21,6 +21,7 @@ const cluster = await startCluster();
 afterAll(() => cluster.close().finally(() => scratch.clean()));
 const [member = ""] = cluster.endpoints;
 await cluster.client.put("p/a", "hello");
+mkdirSync(join(directory, "files"));
 writeFileSync(join(directory, "export"), (await runSynod(member, ["kv", "export", "p/"])).output);
 writeFileSync(
   join(directory, "await-key"),
@@ -37,9 +38,12 @@ const COMMANDS: readonly (readonly [string, string, RegExp])[] = [
   ["kv txn", "", /succeeded/],
   ["kv export", "p/", /exportedKeys/],
   ["kv import", "export --yes", /Imported/],
+  ["kv diff", "p/ files", /-hello/],
+  ["kv apply", "p/ files --yes", /nothing to apply/],
   ["kv history", "p/", /p\/a/],
   ["kv revert", "p/ --revision 999999 --yes --directory reverts-PORT", /FUTURE_REVISION|999999/],
   ["watch", "p/ --current", /hello/],
+  ["watch", "p/ -- cat", /hello/],
   ["compact", "999999", /FUTURE_REVISION/],
   ["lock", "job -- echo ran", /^ran/m],
   ["elect", "boss -- echo ran", /^ran/m],

@@ -15,7 +15,7 @@ async function atWork() {
       .slice(0, -1)
       .map((line) => JSON.parse(line));
   const files = () => fs.globSync("**", { cwd: path("d") }).sort();
-  return { client, person, path, read, runs, files };
+  return { client, url, person, path, read, runs, files };
 }
 
 it("runs at the start, never twice at once, and once for all changes during a run", async () => {
@@ -38,6 +38,14 @@ it("runs at the start, never twice at once, and once for all changes during a ru
   expect(await watch.ended).toBe(0);
   expect(watch.output).toContain("sh has failed with the exit code 3");
   expect(fs.readdirSync(path(""))).toEqual(["runs", "synod"]);
+});
+
+it("gives the command its environment and its cluster", async () => {
+  const { person, url } = await atWork();
+  const watch = person.start(
+    `env -u SYNOD_ENDPOINT a.b=c synod watch p/ --endpoint ${url} -- printenv a.b SYNOD_ENDPOINT`,
+  );
+  await watch.says(new RegExp(`^c\n${url}\n`));
 });
 
 it("waits for the end of a burst", async () => {

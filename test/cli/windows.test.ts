@@ -10,7 +10,7 @@ const within = (parent: string, names: string): string[] => names.split(" ").map
 
 const ALLOWED = [
   ...["watch", "locks", "elect", "register", "compact", "usage", "status", "check", "completion", "view", "fork clear"],
-  ...within("kv", "get put del list txn export import history revert"),
+  ...within("kv", "get put del list txn export import diff apply history revert"),
   ...within("secure", "init add-token renew"),
   ...within("lease", "grant renew revoke list"),
   ...within("member", "list add promote remove replace move reset transfer-leadership"),

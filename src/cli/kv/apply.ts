@@ -54,7 +54,7 @@ export async function apply(prefix: string, path: string, flags: ApplyFlags, com
   if (plan.counts.delete > 0 && shared === 0)
     throw badRequest(
       `No key with the prefix ${printableJson(prefix)} has a file in ${path}, so --prune would delete them all. Nothing was changed. ` +
-        "Check both names. To replace all keys, first apply without --prune. To delete them, use `synod kv del --prefix`.",
+        "Check both names. To replace all keys, first apply without --prune. To delete them, use `synod kv del`.",
     );
   await showPlan(plan);
   note(`${skipped}Digest: ${digest}`);

@@ -14,6 +14,7 @@ function sampleOf(taker: Option | Argument): string {
   if (/<(url|urls)>/.test(shape)) return "http://127.0.0.1:1";
   if (shape.includes("host:port")) return "127.0.0.1:1";
   if (shape === "--cluster <id>" || shape === "<member-id>") return "7".repeat(32);
+  if (shape === "<prefix>") return "7/";
   if (shape.includes("<level>")) return "warn";
   return shape.includes("<shell>") ? "bash" : "7";
 }

@@ -36,7 +36,8 @@ it("the table has every command of synod that runs another command", () => {
   const runners = buildProgram().commands.filter(({ registeredArguments }) =>
     registeredArguments.some((argument) => argument.variadic && argument.name() === "command"),
   );
-  expect(runners.map((command) => command.name())).toEqual(RUNNERS.map(({ name }) => name));
+  // `watch` holds nothing and outlasts its command, so watch-and-run.test.ts has its own tests.
+  expect(runners.map((command) => command.name())).toEqual(["watch", ...RUNNERS.map(({ name }) => name)]);
 });
 
 describe.each(NODES)("started by %s", (node) => {

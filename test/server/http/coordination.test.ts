@@ -154,7 +154,7 @@ describe("a JSON body", () => {
     expect(await send("/v1/leases/7/renew", "", "application/json")).toMatchObject({ status: 200, body: { id: "7" } });
     expect(await send("/v1/leases", "ttlMs=1000", "application/x-www-form-urlencoded")).toMatchObject({
       status: 400,
-      body: { code: "SYNOD_ERR_BAD_REQUEST", message: "The JSON is malformed." },
+      body: { code: "SYNOD_ERR_BAD_REQUEST", message: "The JSON is malformed at line 1, column 1." },
     });
   });
 });
