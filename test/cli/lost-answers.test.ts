@@ -35,7 +35,7 @@ it.each([
   ["lease revoke a", /^deleted 0 keys\n$/, 0, 0],
   ["lock job -- echo ran", /^ran\n$/, 2, 1],
 ])("synod %s acts once, although each write loses its first answer", async (line, printed, revisions, leases) => {
-  const { url, port, service } = await startApi();
+  const { port, service } = await startApi();
   for (const value of ["1", "2"]) service.change(["k/a", "k/b"], value);
   service.execute({ type: "grantLease", id: 0xan, ttlMs: 60_000, nonce: 0, retry: { kind: "none" } });
   const input = JSON.stringify(line.includes("import") ? EXPORT : SWAP);
