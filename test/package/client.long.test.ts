@@ -47,6 +47,7 @@ afterAll(async () => {
 it("installs one dependency, and less than 1 MB in blocks of 4 KiB", () => {
   const directory = join(cwd, "node_modules");
   expect(globSync("**/package.json", { cwd: directory }).sort()).toEqual([
+    expect.stringMatching(/^synod-client\/licenses\/@exodus\+bytes@/),
     "synod-client/package.json",
     "ws-for-synod/package.json",
   ]);
