@@ -43,7 +43,7 @@ function lacksOf(results: Results): string[] {
 }
 
 /** Replaces the paragraph after each comment `<!-- NAME -->` in a page. Returns the page's path and its new text. */
-function filled(page: string, paragraphs: Readonly<Record<string, string>>): [string, string] {
+export function filled(page: string, paragraphs: Readonly<Record<string, string>>): [string, string] {
   const path = join(ROOT, page);
   let text = readFileSync(path, "utf8");
   for (const [name, paragraph] of Object.entries(paragraphs)) {

@@ -8,7 +8,7 @@ import { base64, call } from "./etcd-http.ts";
 const TTL_SECONDS = 600;
 
 /** Prepares a contender, and returns the function with which it takes and releases its lock once. */
-type Contend = (url: string, name: string) => Promise<() => Promise<unknown>>;
+export type Contend = (url: string, name: string) => Promise<() => Promise<unknown>>;
 
 export const SYNOD_HTTP: Contend = async (url, name) => async () => {
   const wanted = { name, id: randomUUID(), ttlMs: TTL_SECONDS * 1_000 };

@@ -69,6 +69,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   haproxy: { from: "apt", name: "haproxy" },
   "mkfs.ext4": { from: "apt", name: "e2fsprogs" },
   "systemd-analyze": { from: "apt", name: "systemd" },
+  time: { from: "apt", name: "time" },
 };
 
 /** The Kubernetes that kind and minikube get in tests and workflows. */

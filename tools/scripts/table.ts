@@ -82,6 +82,11 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
   },
   bench: {
     "": { does: "compares synod with etcd", steps: [BUNDLE, "node bench/run.ts"], takes: OPTIONS },
+    features: {
+      does: "times each feature at two sizes",
+      steps: ["node build.mjs", "node bench/features/main.ts"],
+      takes: "[-- --only PATTERN] [-- --publish]",
+    },
     replica: {
       does: "compares a user's machine with the embedded store",
       steps: [BUNDLE, "node bench/replica.ts"],

@@ -1,0 +1,78 @@
+// The command line beside etcdctl.
+import { type Commands, type Feature, PREFIX as P } from "./feature.ts";
+
+const KEYS = { size: [5_000, "keys"], given: "keys" } as const;
+const LOCKS = { size: [500, "locks"], given: "locks" } as const;
+
+/** A command whose cost is its start. */
+function short(id: string, synod: string, etcd?: string, before = ":"): Feature {
+  const repeated = (line: string): Commands => ({ line: `for i in $(seq $N); do ${line}; done` });
+  return { id, size: [2, "runs"], synod: { ...repeated(synod), before }, ...(etcd && { etcd: repeated(etcd) }) };
+}
+
+const EXPORT = `synod kv export ${P} > keys.jsonl`;
+const FILES = `synod kv export ${P} --dir files`;
+const CLEAR = `synod kv del --prefix ${P}`;
+const REVISION = `synod kv put mark 1 --json | sed 's/.*"revision":\\([0-9]*\\).*/\\1/' > revision`;
+
+export const COMMANDS: readonly Feature[] = [
+  short("kv put", "synod kv put k v", "etcdctl put k v"),
+  short("kv get", "synod kv get k", "etcdctl get k", "synod kv put k v"),
+  short(
+    "kv txn",
+    `echo '{"then":[{"put":"k","value":"v"}]}' | synod kv txn`,
+    "printf '\\nput k v\\n\\n\\n' | etcdctl txn",
+  ),
+  short("lock", "synod lock job -- true", "etcdctl lock job -- true"),
+  short("elect", "synod elect job -- true"),
+  short("register", "synod register k v -- true"),
+  short("lease grant", "synod lease grant --ttl 60", "etcdctl lease grant 60"),
+  short("status", "synod status", "etcdctl endpoint status --cluster"),
+  short("check", "synod check", "etcdctl endpoint health --cluster"),
+  {
+    id: "kv list",
+    ...KEYS,
+    synod: { line: `synod kv list ${P} --values` },
+    etcd: { line: `etcdctl get --prefix ${P}` },
+  },
+  { id: "kv del --prefix", ...KEYS, synod: { line: CLEAR }, etcd: { line: `etcdctl del --prefix ${P}` } },
+  { id: "kv export", ...KEYS, synod: { line: EXPORT }, etcd: { line: `etcdctl get --prefix ${P} -w json` } },
+  { id: "kv import", ...KEYS, synod: { before: `${EXPORT}; ${CLEAR}`, line: "synod kv import keys.jsonl" } },
+  { id: "kv export --dir", ...KEYS, synod: { line: FILES } },
+  { id: "kv diff", ...KEYS, synod: { before: FILES, line: `synod kv diff ${P} files` } },
+  { id: "kv apply", ...KEYS, synod: { before: `${FILES}; ${CLEAR}`, line: `synod kv apply ${P} files --yes` } },
+  { id: "kv history", ...KEYS, synod: { line: `synod kv history ${P}` } },
+  {
+    id: "kv revert",
+    ...KEYS,
+    synod: { before: `${REVISION}; ${CLEAR}`, line: `synod kv revert ${P} --revision $(cat revision) --yes` },
+  },
+  { id: "watch --dir", ...KEYS, synod: { line: `synod watch ${P} --dir files -- sh -c 'kill $PPID'` } },
+  { id: "usage", ...KEYS, synod: { line: `synod usage ${P}` } },
+  {
+    id: "compact",
+    ...KEYS,
+    synod: { before: CLEAR, line: "synod compact" },
+    etcd: {
+      before: `etcdctl del --prefix ${P} -w json | sed 's/.*"revision":\\([0-9]*\\).*/\\1/' > revision`,
+      line: "etcdctl compact --physical $(cat revision)",
+    },
+  },
+  { id: "locks", ...LOCKS, synod: { line: "synod locks" } },
+  { id: "lease list", ...LOCKS, synod: { line: "synod lease list" } },
+  {
+    id: "backup save",
+    ...KEYS,
+    synod: { line: "synod backup save saved" },
+    etcd: { line: "etcdctl snapshot save saved" },
+  },
+  {
+    id: "backup restore",
+    ...KEYS,
+    synod: {
+      before: "synod backup save saved",
+      line: "synod backup restore saved --name a --data new --address 127.0.0.1:1",
+    },
+    etcd: { before: "etcdctl snapshot save saved", line: "etcdutl snapshot restore saved --data-dir new" },
+  },
+];
