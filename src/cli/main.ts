@@ -27,7 +27,7 @@ async function main(): Promise<void> {
   // The interactive commands stop with their terminal even under `nohup`.
   if (!/^(dev|chaos|view) /.test(command)) ignoreHangupUnderNohup();
   endOnSignalsAsProcess1();
-  await (await import("./run-program.ts")).runProgram(isMember);
+  await (await import("./run-program.ts")).runProgram(command.split(" ")[0], isMember);
 }
 
 /** Node.js ends once nothing is left to wait for. That must not look like success while the command is unfinished. */

@@ -1,62 +1,59 @@
 import type { Command } from "commander";
-import { backupCommand } from "./backup-command.ts";
-import { chaosCommand } from "./chaos-command.ts";
-import { checkCommand } from "./check-command.ts";
-import { compactCommand } from "./compact-command.ts";
-import { completionCommand } from "./completion-command.ts";
-import { controllerCommand } from "./controller-command.ts";
-import { devCommand } from "./dev-command.ts";
-import { electCommand } from "./elect-command.ts";
-import { etcdCommand } from "../etcd/command/etcd-command.ts";
-import { importCommand } from "./import-command.ts";
-import { kvCommand } from "./kv-command.ts";
-import { leaseCommand } from "./lease-command.ts";
-import { lockCommand } from "./lock-command.ts";
-import { locksCommand } from "./locks-command.ts";
-import { forkCommand } from "./fork-command.ts";
-import { memberCommand } from "./member-command.ts";
-import { nodeCommand } from "./node-command.ts";
-import { registerCommand } from "./register-command.ts";
-import { recoverCommand } from "./recover-command.ts";
-import { secureCommand } from "./secure-command.ts";
-import { statusCommand } from "./status-command.ts";
-import { usageCommand } from "./usage-command.ts";
-import { viewCommand } from "./view-command.ts";
-import { watchCommand } from "./watch-command.ts";
-import { type CommandGroups, rootCommand } from "./root-command.ts";
+import { rootCommand } from "./root-command.ts";
 
-/** Builds the whole command line. */
-export function buildProgram(finished?: AbortSignal): Command {
-  return rootCommand(allCommands(), finished);
-}
+type Load = () => Promise<() => Command>;
 
-function allCommands(): CommandGroups {
-  return {
-    "Use a cluster:": [
-      kvCommand(),
-      watchCommand(),
-      lockCommand(),
-      electCommand(),
-      locksCommand(),
-      registerCommand(),
-      leaseCommand(),
-      compactCommand(),
-      usageCommand(),
-      statusCommand(),
-      checkCommand(),
-      chaosCommand(),
-    ],
-    "Develop on this machine:": [devCommand(), completionCommand()],
-    "Run a cluster:": [
-      secureCommand(),
-      nodeCommand(),
-      etcdCommand(),
-      memberCommand(),
-      backupCommand(),
-      importCommand(),
-      recoverCommand(),
-      forkCommand(),
-    ],
-    "Run on Kubernetes:": [controllerCommand(), viewCommand()],
-  };
+/** All commands, by their heading in the help. */
+const GROUPS: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
+  "Use a cluster:": {
+    kv: async () => (await import("./kv-command.ts")).kvCommand,
+    watch: async () => (await import("./watch-command.ts")).watchCommand,
+    lock: async () => (await import("./lock-command.ts")).lockCommand,
+    elect: async () => (await import("./elect-command.ts")).electCommand,
+    locks: async () => (await import("./locks-command.ts")).locksCommand,
+    register: async () => (await import("./register-command.ts")).registerCommand,
+    lease: async () => (await import("./lease-command.ts")).leaseCommand,
+    compact: async () => (await import("./compact-command.ts")).compactCommand,
+    usage: async () => (await import("./usage-command.ts")).usageCommand,
+    status: async () => (await import("./status-command.ts")).statusCommand,
+    check: async () => (await import("./check-command.ts")).checkCommand,
+    chaos: async () => (await import("./chaos-command.ts")).chaosCommand,
+  },
+  "Develop on this machine:": {
+    dev: async () => (await import("./dev-command.ts")).devCommand,
+    completion: async () => (await import("./completion-command.ts")).completionCommand,
+  },
+  "Run a cluster:": {
+    secure: async () => (await import("./secure-command.ts")).secureCommand,
+    node: async () => (await import("./node-command.ts")).nodeCommand,
+    etcd: async () => (await import("../etcd/command/etcd-command.ts")).etcdCommand,
+    member: async () => (await import("./member-command.ts")).memberCommand,
+    backup: async () => (await import("./backup-command.ts")).backupCommand,
+    import: async () => (await import("./import-command.ts")).importCommand,
+    recover: async () => (await import("./recover-command.ts")).recoverCommand,
+    fork: async () => (await import("./fork-command.ts")).forkCommand,
+  },
+  "Run on Kubernetes:": {
+    controller: async () => (await import("./controller-command.ts")).controllerCommand,
+    view: async () => (await import("./view-command.ts")).viewCommand,
+  },
+};
+
+/**
+ * Loads the code of the command `name`, and returns a function that builds the command line with it. If there is no
+ * such command, it loads all, for the help and for suggestions. `completion` lists them all too.
+ */
+export async function loadProgram(name = ""): Promise<(finished?: AbortSignal) => Command> {
+  const all = Object.entries(GROUPS).flatMap(([heading, group]) =>
+    Object.entries(group).map(([each, load]) => ({ heading, each, load })),
+  );
+  const named = all.filter(({ each }) => each === name && name !== "completion");
+  const loaded = await Promise.all(
+    (named.length > 0 ? named : all).map(async ({ heading, load }) => ({ heading, build: await load() })),
+  );
+  return (finished) =>
+    rootCommand(
+      loaded.map(({ heading, build }) => build().helpGroup(heading)),
+      finished,
+    );
 }

@@ -18,18 +18,13 @@ Example: in another terminal, write a key, read it back, and see which member le
   synod status
 `;
 
-/** Commands by their heading in the help. */
-export type CommandGroups = Readonly<Record<string, readonly Command[]>>;
-
 /** The command `synod` with these subcommands. It prints usage errors, and then throws them as commander errors. */
-export function rootCommand(groups: CommandGroups, finished?: AbortSignal): Command {
+export function rootCommand(commands: readonly Command[], finished?: AbortSignal): Command {
   const program = new Command("synod")
     .description("a replicated key-value store: linearizable, durable, agreed by Paxos")
     .version(VERSION, "-V, --version", "print the version")
     .addHelpText("after", EXAMPLES);
-  for (const [title, commands] of Object.entries(groups)) {
-    for (const command of commands) program.addCommand(command.helpGroup(title));
-  }
+  for (const command of commands) program.addCommand(command);
   program.commandsGroup("Help:");
   program.hook("preAction", (_program, command) => requireCommandPlatform(command));
   program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));

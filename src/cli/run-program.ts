@@ -1,26 +1,15 @@
 import http from "node:http";
-import type { Command } from "commander";
 import { reportFailure } from "./exit-codes.ts";
 import { endWhenOutputFails } from "./output.ts";
 import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
+import { loadProgram } from "./program.ts";
 import { rootCommand } from "./root-command.ts";
 
 /** How often `stopWithLauncher` checks that the launcher is alive. */
 const CHECK_MS = 100;
 
-/**
- * Builds the command line. Commands such as `node` load only their own code, so they start sooner and take less memory.
- */
-async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
-  if (name === "node") return rootCommand({ [name]: [(await import("./node-command.ts")).nodeCommand()] });
-  if (name === "etcd")
-    return rootCommand({ [name]: [(await import("../etcd/command/etcd-command.ts")).etcdCommand()] });
-  if (name === "kv") return rootCommand({ [name]: [(await import("./kv-command.ts")).kvCommand()] }, signal);
-  if (name === "--version" || name === "-V") return rootCommand({});
-  return (await import("./program.ts")).buildProgram(signal);
-}
-
-export async function runProgram(isMember: boolean): Promise<void> {
+/** Runs the command line, whose first word is `name`. */
+export async function runProgram(name: string | undefined, isMember: boolean): Promise<void> {
   endWhenOutputFails(isMember);
   stopWithLauncher();
   // Replace Node's HTTP agent, which uses a proxy under NODE_USE_ENV_PROXY. A corporate proxy can reach neither this
@@ -31,7 +20,8 @@ export async function runProgram(isMember: boolean): Promise<void> {
   const finished = new AbortController();
   try {
     requireReadableArguments(process.argv);
-    const program = await loadProgram(process.argv[2], finished.signal);
+    const asksVersion = ["--version", "-V"].includes(process.argv[2] ?? "");
+    const program = asksVersion ? rootCommand([]) : (await loadProgram(name))(finished.signal);
     await program.parseAsync(process.argv);
   } catch (error) {
     process.exitCode = reportFailure(error);

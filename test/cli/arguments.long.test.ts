@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/exit-codes.ts";
-import { buildProgram } from "../../src/cli/program.ts";
+import { buildProgram } from "./build-program.ts";
 import { parseSeconds } from "../../src/cli/value-parsers.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { Program, Scratch } from "../harness/program.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { buildProgram } from "../../src/cli/program.ts";
+import { buildProgram } from "./build-program.ts";
 import { publicCommands } from "../../src/cli/root-command.ts";
 import { commandsBelow } from "../../tools/reference/cli.ts";
 

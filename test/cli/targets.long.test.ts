@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import type { Command } from "commander";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildProgram } from "../../src/cli/program.ts";
+import { buildProgram } from "./build-program.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { commandsBelow } from "../../tools/reference/cli.ts";
 import { freePorts } from "../harness/free-ports.ts";

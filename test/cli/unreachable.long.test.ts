@@ -7,7 +7,7 @@ import { pipeline } from "node:stream";
 import type { Command } from "commander";
 import { afterAll, expect, it } from "vitest";
 import { takesEndpoint } from "../../src/cli/early-endpoint.ts";
-import { buildProgram } from "../../src/cli/program.ts";
+import { buildProgram } from "./build-program.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { commandsBelow } from "../../tools/reference/cli.ts";
 import { freePorts } from "../harness/free-ports.ts";

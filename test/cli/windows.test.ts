@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { expect, it, onTestFinished, vi } from "vitest";
 import synod from "../../package.json" with { type: "json" };
-import { buildProgram } from "../../src/cli/program.ts";
+import { buildProgram } from "./build-program.ts";
 import { commandsBelow } from "../../tools/reference/cli.ts";
 import { MAIN, ROOT } from "../harness/paths.ts";
 

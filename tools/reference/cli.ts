@@ -1,7 +1,7 @@
 import type { Command, Option } from "commander";
 import { VARIABLES } from "../../src/cli/strict-values.ts";
 import { publicCommands } from "../../src/cli/root-command.ts";
-import { buildProgram } from "../../src/cli/program.ts";
+import { loadProgram } from "../../src/cli/program.ts";
 import { bullets, code, page, prose, sentence } from "./markdown.ts";
 
 const INTRODUCTION = `\`synod COMMAND --help\` prints the same text. [The guide](../how-to/command-line.md) has examples.`;
@@ -31,8 +31,8 @@ const optionsOf = (command: Command): Option[] => command.options.filter(({ hidd
 const optionLine = (command: Command, option: Option): string =>
   `${code(option.flags)}${option.mandatory ? " (required)" : ""}: ${prose(command.createHelp().optionDescription(option))}`;
 
-export function cliReference(): Promise<string> {
-  const program = buildProgram();
+export async function cliReference(): Promise<string> {
+  const program = (await loadProgram())();
   const commands = publicBelow(program);
   const lines = commands.flatMap((command) => optionsOf(command).map((option) => optionLine(command, option)));
   const shared = new Set(lines.filter((line) => lines.filter((other) => other === line).length >= SHARED_FROM));

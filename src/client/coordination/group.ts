@@ -1,15 +1,14 @@
-import { rangeOf } from "../../api/bytes.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { pause } from "../../base/time/clock.ts";
-import type { LeaseId, RangeItem } from "../../store/records.ts";
+import type { Change, LeaseId } from "../../store/records.ts";
 import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
 import { pagesOf } from "../values/pages.ts";
-import { LiveChanges } from "../watches/live-changes.ts";
+import { LiveChanges, type Part } from "../watches/live-changes.ts";
 import { assign } from "./partition-assignment.ts";
-import { lockNameOf } from "../../store/locks/lock-keys.ts";
+import { GroupKeys } from "./group-keys.ts";
 import type { Lock } from "./held-lock.ts";
-import { type Offer, offerOf, type PartKind, partOf, partPrefix } from "../../store/locks/recipe-names.ts";
+import type { Offer } from "../../store/locks/recipe-names.ts";
 
 /**
  * The workers that share the partitions of one name, as one of them sees them.
@@ -40,20 +39,18 @@ export class Group {
    * out any outage. It also waits out denials of access, which end the worker's lock if they last.
    */
   follow(worker: Lock, onShare: (partitions: readonly string[]) => void): Promise<void> {
-    const { clock, events, watchHost } = this.#raw.calls;
+    const { clock, events } = this.#raw.calls;
     const signal = this.#signal;
     let round: number | null = worker.token;
     void this.#stay(worker);
     return untilSuccess({ clock, signal, onRetry: events.warn, despiteDenials: true }, async () => {
       round ??= await this.#beginRound(worker);
-      const workers = rangeOf({ prefix: partPrefix(this.#name, "worker") });
-      const request = { ...workers, from: { revision: round, skip: 0 }, previous: false };
       try {
-        for await (const parts of new LiveChanges(watchHost, request, () => true, signal).parts()) {
-          const last = parts.findLast(({ changes }) => changes.length > 0);
-          if (last === undefined) continue;
-          round = last.revision;
-          const share = (await this.#sharesAt(round)).get(worker.lease.id);
+        for await (const [revision, keys] of this.#rounds(round)) {
+          round = revision;
+          const { workers, owners } = keys;
+          this.#stayers = workers.filter(({ stayed }) => stayed).map(({ id }) => id);
+          const share = assign(workers, owners).get(worker.lease.id);
           // A worker that is missing from the assignment has lost its key. Check its lock, so that its partitions'
           // functions see a lost lock and not an orderly handover.
           if (share === undefined) await worker.check();
@@ -92,30 +89,36 @@ export class Group {
     return revision + 1;
   }
 
-  async #sharesAt(revision: number): Promise<Map<LeaseId, string[]>> {
-    const [workers, locks] = await Promise.all([this.#read("worker", revision), this.#read("partition", revision)]);
-    // Map each partition to its owner's lease. One whose lock has a waiter gets null: it is changing owners anyway, so
-    // reassigning it costs nothing.
-    const owners = new Map<string, LeaseId | null>();
-    for (const { id, lease } of locks) owners.set(id, owners.has(id) ? null : lease);
-    const candidates = workers
-      .sort((left, right) => left.createRevision - right.createRevision)
-      .map(({ lease, value }) => ({ id: lease, partitions: [], ...offerOf(new TextDecoder().decode(value)) }));
-    this.#stayers = candidates.filter(({ stayed }) => stayed).map(({ id }) => id);
-    return assign(candidates, owners);
-  }
-
-  async #read(kind: PartKind, revision: number): Promise<(RangeItem & { readonly id: string })[]> {
-    const range = { ...rangeOf({ prefix: partPrefix(this.#name, kind) }), revision };
-    const found = [];
-    for await (const { items } of pagesOf(this.#raw, range, (query) =>
-      this.#raw.read(query, { signal: this.#signal }),
-    )) {
-      for (const item of items) {
-        const part = partOf(lockNameOf(item.key, item.lease));
-        if (part?.name === this.#name) found.push({ ...item, id: part.id });
+  /**
+   * Yields the revision of each round from `first` on, with the keys as they were then. It leaves out a round if a
+   * later one has arrived too. It reads the keys once, and then follows their changes.
+   */
+  async *#rounds(first: number): AsyncGenerator<[number, GroupKeys], void> {
+    const [raw, signal] = [this.#raw, this.#signal];
+    const keys = new GroupKeys(this.#name, this.#offer.partitions);
+    const request = { ...keys.range, from: { revision: first, skip: 0 }, previous: false };
+    const decode = ({ key, record, revision }: Change) => ({ ...keys.decode(key, record), revision });
+    let waiting: ReturnType<typeof decode>[] = [];
+    let isRead = false;
+    const applyThrough = (revision: number): void => {
+      for (const update of waiting) if (isRead && update.revision <= revision) keys.apply(update);
+      waiting = waiting.filter((update) => update.revision > revision);
+    };
+    for await (const parts of new LiveChanges(raw.calls.watchHost, request, decode, signal).parts()) {
+      waiting = waiting.concat(parts.flatMap(({ changes }) => changes));
+      const last = parts.at(-1) as Part<unknown>;
+      const complete = last.isComplete ? last.revision : last.revision - 1;
+      const round = waiting.findLast(({ beginsRound, revision }) => beginsRound && revision <= complete)?.revision;
+      if (round !== undefined) {
+        applyThrough(round);
+        const pages = isRead
+          ? []
+          : pagesOf(raw, { ...keys.range, revision: round }, (query) => raw.read(query, { signal }));
+        for await (const { items } of pages) for (const item of items) keys.apply(keys.decode(item.key, item));
+        isRead = true;
+        yield [round, keys];
       }
+      applyThrough(complete);
     }
-    return found;
   }
 }

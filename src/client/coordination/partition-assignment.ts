@@ -24,14 +24,21 @@ export function assign<Id>(
   workers: readonly Candidate<Id>[],
   owners: ReadonlyMap<string, Id | null>,
 ): Map<Id, string[]> {
-  const shares = workers.map((each): Share<Id> => ({ ...each, listed: new Set(each.partitions), assigned: [] }));
+  const lists = new Map([...new Set(workers.map(({ partitions }) => partitions))].map((list) => [list, new Set(list)]));
+  const shares = workers.map((each): Share<Id> => ({
+    ...each,
+    listed: lists.get(each.partitions) as Set<string>,
+    assigned: [],
+  }));
   const free: { readonly partition: string; readonly able: readonly Share<Id>[] }[] = [];
-  for (const partition of [...new Set(workers.flatMap(({ partitions }) => partitions))].sort()) {
-    const able = shares.filter(({ listed }) => listed.has(partition));
-    const owner = able.find(({ id }) => id === owners.get(partition));
-    const stayers = able.filter(({ stayed }) => stayed);
-    if (owner === undefined) free.push({ partition, able: stayers.length > 0 ? stayers : able });
-    else owner.assigned.push(partition);
+  for (const partition of [...new Set([...lists.keys()].flat())].sort()) {
+    const ownerId = owners.get(partition);
+    const owner = shares.find(({ id, listed }) => id === ownerId && listed.has(partition));
+    if (owner === undefined) {
+      const able = shares.filter(({ listed }) => listed.has(partition));
+      const stayers = able.filter(({ stayed }) => stayed);
+      free.push({ partition, able: stayers.length > 0 ? stayers : able });
+    } else owner.assigned.push(partition);
   }
   // Give each free partition to the least loaded worker that lists it, starting with those that the fewest list.
   for (const { partition, able } of free.sort((left, right) => left.able.length - right.able.length))
@@ -44,8 +51,9 @@ export function assign<Id>(
 /** Moves a partition from the busiest worker that can hand one over. Returns false if none can. */
 function moveOne<Id>(shares: readonly Share<Id>[]): boolean {
   const ascending = shares.toSorted(surplus);
+  const takers = ascending.filter(({ stayed }) => stayed);
   for (const giver of ascending.toReversed()) {
-    for (const taker of ascending.filter(({ stayed }) => stayed)) {
+    for (const taker of takers) {
       if (surplus(giver, taker) < 2) break;
       const index = giver.assigned.findLastIndex((partition) => taker.listed.has(partition));
       if (index === -1) continue;

@@ -36,8 +36,9 @@ export function toSynodError(error: unknown): SynodError | null {
   return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }
 
-/** The error for a JSON body beyond the limit of its route. */
-export function bodyTooLarge({ routeOptions }: FastifyRequest): SynodError {
+/** The error for a body beyond the limit of its route. Only a PUT has a value as its body, and the others have JSON. */
+export function bodyTooLarge({ method, routeOptions }: FastifyRequest): SynodError {
+  if (method === "PUT") return atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
   const message = `The body is too large. It can have at most ${routeOptions.bodyLimit} bytes. Split the request.`;
   return atLimit("transactionBodyBytes", new SynodError("SYNOD_ERR_BAD_REQUEST", message));
 }

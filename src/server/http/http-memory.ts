@@ -1,6 +1,7 @@
 import type { FastifyInstance } from "fastify";
 import { limitError } from "../../base/limit-errors.ts";
 import type { Account, MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
+import { bodyTooLarge, refuseUnrouted } from "./http-errors.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -19,8 +20,11 @@ export function refuseWithoutRoom(app: FastifyInstance, accounting: MemoryAccoun
       return accounting.of(this.raw.socket);
     },
   });
-  app.addHook("preParsing", (request, _reply, payload, done) => {
+  app.addHook("preParsing", (request, reply, payload, done) => {
     const announced = Number(request.headers["content-length"] ?? 0);
+    // Refuse these for good, or their clients would take the lack of memory as a reason to try again.
+    if (announced > request.routeOptions.bodyLimit)
+      return request.is404 ? refuseUnrouted(request, reply) : done(bodyTooLarge(request));
     if (announced > 0 && !request.account.admits(announced)) return done(limitError("memory"));
     done(null, payload);
   });

@@ -1,7 +1,7 @@
 import { type Argument, type Command, CommanderError, type Option } from "commander";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { forgetEmptyVariables } from "../../../src/cli/process-input.ts";
-import { buildProgram } from "../../../src/cli/program.ts";
+import { buildProgram } from "../../cli/build-program.ts";
 import { VARIABLES } from "../../../src/cli/strict-values.ts";
 import { readSettings } from "../../../src/server/process/settings.ts";
 import { readEtcdSettings } from "../../../src/etcd/process/settings.ts";

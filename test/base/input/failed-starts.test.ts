@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { buildProgram } from "../../../src/cli/program.ts";
+import { buildProgram } from "../../cli/build-program.ts";
 import { RESTORE_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 

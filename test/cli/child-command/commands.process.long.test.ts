@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { buildProgram } from "../../../src/cli/program.ts";
+import { buildProgram } from "../build-program.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { findOldNode, Program } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { Command, CommanderError } from "commander";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { readFlags } from "../../../src/etcd/command/flags.ts";
-import { buildProgram } from "../../../src/cli/program.ts";
+import { buildProgram } from "../../cli/build-program.ts";
 import { checkData } from "./check-data.ts";
 
 /** A comment, a word with its quoted parts, or a character that ends a command. */

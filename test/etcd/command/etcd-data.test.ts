@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
-import { buildProgram } from "../../../src/cli/program.ts";
+import { buildProgram } from "../../cli/build-program.ts";
 import { startMember } from "../../../src/replica/embedded/index.ts";
 import { hasEtcdData } from "../../../src/etcd/process/etcd-data.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
