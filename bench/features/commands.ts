@@ -1,4 +1,6 @@
 // The command line beside etcdctl.
+import { join } from "node:path";
+import { shellWord } from "../../src/base/text/printable.ts";
 import { type Commands, type Feature, PREFIX as P } from "./feature.ts";
 
 const KEYS = { size: [5_000, "keys"], given: "keys" } as const;
@@ -15,19 +17,24 @@ const FILES = `synod kv export ${P} --dir files`;
 const CLEAR = `synod kv del --prefix ${P}`;
 const REVISION = `synod kv put mark 1 --json | sed 's/.*"revision":\\([0-9]*\\).*/\\1/' > revision`;
 
+const MINIMAL = `node ${shellWord(join(import.meta.dirname, "minimal.cjs"))}`;
+
 export const COMMANDS: readonly Feature[] = [
   short("kv put", "synod kv put k v", "etcdctl put k v"),
   short("kv get", "synod kv get k", "etcdctl get k", "synod kv put k v"),
+  short("kv get, minimal script", `${MINIMAL} get`, undefined, "synod kv put k v"),
   short(
     "kv txn",
     `echo '{"then":[{"put":"k","value":"v"}]}' | synod kv txn`,
     "printf '\\nput k v\\n\\n\\n' | etcdctl txn",
   ),
   short("lock", "synod lock job -- true", "etcdctl lock job -- true"),
+  short("lock, minimal script", `${MINIMAL} lock`),
   short("elect", "synod elect job -- true"),
   short("register", "synod register k v -- true"),
   short("lease grant", "synod lease grant --ttl 60", "etcdctl lease grant 60"),
   short("status", "synod status", "etcdctl endpoint status --cluster"),
+  short("status, minimal script", `${MINIMAL} status`),
   short("check", "synod check", "etcdctl endpoint health --cluster"),
   {
     id: "kv list",

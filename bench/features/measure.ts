@@ -42,7 +42,8 @@ export function installCommand(directory: string): NodeJS.ProcessEnv {
     cpSync(join(ROOT, name), join(directory, name), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   symlinkSync("synod.mjs", join(directory, "bin", "synod"));
-  return { ...process.env, PATH: join(directory, "bin") + delimiter + process.env["PATH"] };
+  // Extra certificates would take each start of Node.js longer than most commands.
+  return { ...process.env, NODE_EXTRA_CA_CERTS: "", PATH: join(directory, "bin") + delimiter + process.env["PATH"] };
 }
 
 /** Measures a feature on an emptied cluster. `env` comes from `installCommand`. */

@@ -17,7 +17,9 @@ const commands = {
   get: async () => process.stdout.write(await call("/v1/kv/k")),
   async status() {
     const { peers } = JSON.parse(await call("/v1/status"));
-    process.stdout.write((await Promise.all(peers.map(({ address }) => call("/v1/status", undefined, address)))).join());
+    process.stdout.write(
+      (await Promise.all(peers.map(({ address }) => call("/v1/status", undefined, address)))).join(),
+    );
   },
   async lock() {
     const { key, token } = JSON.parse(await call("/v1/locks/acquire", { name: "job", ttlMs: 10_000 }));

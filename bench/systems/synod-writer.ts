@@ -1,5 +1,5 @@
 import { ClientConnection } from "../../src/client/connection.ts";
-import { endpointUrl } from "../../src/client/endpoint.ts";
+import { endpointUrl } from "../../src/client/open-socket.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import type { Writer } from "./system.ts";

@@ -1,6 +1,4 @@
 import { DEFAULT_CALL_TIMEOUT_MS, DEFAULT_DEV_DIRECTORY } from "../base/defaults.ts";
-import { SecurityFiles } from "../security/access/tls-and-access-files.ts";
-import { followKeyDir, keyPaths, warningsAboutKeys } from "../security/cluster-key/key-directory.ts";
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -25,6 +23,7 @@ const warned = new Set<string>();
 export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   const keyDir = flags.keyDir ?? process.env["SYNOD_KEY_DIR"];
   if (!keyDir) return null;
+  const { followKeyDir, keyPaths, warningsAboutKeys } = await import("../security/cluster-key/key-directory.ts");
   const keys = await followKeyDir(keyDir);
   for (const warning of await warningsAboutKeys(keyPaths(keyDir))) {
     if (!warned.has(warning)) process.stderr.write(`warning: ${warning}\n`);
@@ -35,6 +34,7 @@ export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
 
 /** Whether these endpoints target a local cluster whose `access.json` says `Require`, as with `synod dev --secure`. */
 export async function isSecureLocalCluster(endpoint: string | undefined): Promise<boolean> {
+  const { SecurityFiles } = await import("../security/access/tls-and-access-files.ts");
   return (await SecurityFiles.read(localKeyDir(endpoint))).access?.clients === "Require";
 }
 

@@ -1,7 +1,14 @@
-import stringWidth from "string-width";
+import { createRequire } from "node:module";
 import { printable } from "../base/text/printable.ts";
 
 type Row = readonly string[];
+
+const require = createRequire(import.meta.url);
+
+/** The library takes longer to load than Node.js to start, so only a cell beyond ASCII asks it. */
+function stringWidth(cell: string): number {
+  return /^[ -~]*$/.test(cell) ? cell.length : (require("string-width") as typeof import("string-width")).default(cell);
+}
 
 /** Formats columns as wide as their longest cell, separated by two spaces. */
 export function formatTable(head: Row, rows: readonly Row[]): string {

@@ -1,6 +1,4 @@
 import { MEMBER_PORT } from "../base/defaults.ts";
-import { wrong } from "../base/input/checks.ts";
-import { CLIENT_PATH } from "../api/client-protocol.ts";
 
 /** Splits a list of endpoints separated by commas, spaces or line breaks. */
 export function splitEndpoints(text: string): string[] {
@@ -23,12 +21,4 @@ export function endpointOrigin(endpoint: string, refuse: (problem: string) => Er
   if (url.href !== `${url.origin}/`) throw refuse("can have no path, no query, no user name and no password");
   if (!hasScheme && !/:\d+\/?$/.test(endpoint)) url.port = String(MEMBER_PORT);
   return url.origin;
-}
-
-/** The WebSocket URL of an endpoint. Throws `SYNOD_ERR_BAD_REQUEST`, whose message leaves out any password. */
-export function endpointUrl(endpoint: string): string {
-  const origin = endpointOrigin(endpoint, (problem) =>
-    wrong(`The endpoint ${JSON.stringify(endpoint.slice(endpoint.lastIndexOf("@") + 1))}`, problem),
-  );
-  return `${origin.replace("http", "ws")}${CLIENT_PATH}`;
 }

@@ -1,11 +1,14 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import WebSocket from "ws";
+import { CLIENT_PATH } from "../api/client-protocol.ts";
+import { wrong } from "../base/input/checks.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { connect } from "../net/dialer.ts";
 import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
 import { answeredError } from "../engine/calls/http-call.ts";
+import { endpointOrigin } from "./endpoint.ts";
 
 type SocketOptions = WebSocket.ClientOptions;
 type Fail = (error: Error) => void;
@@ -13,6 +16,14 @@ type Fail = (error: Error) => void;
 const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
 const MAX_REFUSAL_BYTES = 16 * 1024;
 const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, use synod-client and Bun 1.4 or newer";
+
+/** The WebSocket URL of an endpoint. Throws `SYNOD_ERR_BAD_REQUEST`, whose message leaves out any password. */
+export function endpointUrl(endpoint: string): string {
+  const origin = endpointOrigin(endpoint, (problem) =>
+    wrong(`The endpoint ${JSON.stringify(endpoint.slice(endpoint.lastIndexOf("@") + 1))}`, problem),
+  );
+  return `${origin.replace("http", "ws")}${CLIENT_PATH}`;
+}
 
 /**
  * Opens a client's WebSocket. `fail` gets the errors that `ws` does not see, and must terminate the socket. If the

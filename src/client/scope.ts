@@ -6,12 +6,14 @@ import type { Tracer } from "./tracing.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 import { type Format, TEXT } from "./values/format.ts";
 import { Namespace } from "./values/namespace.ts";
+import { UpdatePacer } from "./values/update-pacer.ts";
 
-/** The parts of a `Client`. Clients that come from the same `SynodClient` share the first four. */
+/** The parts of a `Client`. Clients that come from the same `SynodClient` share the first five. */
 export interface Scope<Value> {
   readonly raw: RawClient;
   readonly coordination: Coordination;
   readonly limiter: ConcurrencyLimiter;
+  readonly pacer: UpdatePacer;
   readonly tracer: Tracer | undefined;
   readonly namespace: Namespace;
   readonly format: Format<Value>;
@@ -29,8 +31,8 @@ export interface Scope<Value> {
 export function rootScope(raw: RawClient, tracer?: Tracer): Scope<string> {
   const coordination = new Coordination(raw, raw.calls.clock, raw.calls.events.warn);
   const { closing: ended, closed: over } = coordination.lifeCycles;
-  const [limiter, namespace] = [new ConcurrencyLimiter(), new Namespace("")];
-  return { raw, coordination, limiter, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
+  const [limiter, pacer, namespace] = [new ConcurrencyLimiter(), new UpdatePacer(), new Namespace("")];
+  return { raw, coordination, limiter, pacer, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }
 
 /**

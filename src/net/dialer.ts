@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect as connectTcp, isIP, type LookupFunction, type Socket } from "node:net";
-import { type ConnectionOptions, connect as connectTls, TLSSocket } from "node:tls";
+import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { clientLookup } from "./name-lookup.ts";
 
@@ -48,7 +48,7 @@ export async function connected(url: URL, route: Route, signal: AbortSignal): Pr
   // Keep a socket error from crashing the process before a request has added its own error listener.
   socket.on("error", () => {});
   try {
-    await once(socket, socket instanceof TLSSocket ? "secureConnect" : "connect", { signal });
+    await once(socket, "encrypted" in socket ? "secureConnect" : "connect", { signal });
     if (socket.errored) throw socket.errored;
     return socket;
   } catch (error) {

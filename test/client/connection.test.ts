@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocketServer, type WebSocket } from "ws";
 import { ClientConnection, PROBES_PER_PING } from "../../src/client/connection.ts";
 import { parseUrl } from "../../src/cli/value-parsers.ts";
-import { endpointUrl } from "../../src/client/endpoint.ts";
+import { endpointUrl } from "../../src/client/open-socket.ts";
 import { MAX_OUTSTANDING } from "../../src/api/client-protocol.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/store/commands.ts";

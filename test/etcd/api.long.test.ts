@@ -4,7 +4,7 @@ import { request } from "node:http";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ClientConnection } from "../../src/client/connection.ts";
-import { endpointUrl } from "../../src/client/endpoint.ts";
+import { endpointUrl } from "../../src/client/open-socket.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { SynodClient } from "../../src/index.ts";
 import { TestCluster, until } from "../harness/process/cluster.ts";

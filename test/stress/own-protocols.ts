@@ -1,5 +1,5 @@
 import { defaultCredentials } from "../../src/security/credentials/credentials.ts";
-import { endpointUrl } from "../../src/client/endpoint.ts";
+import { endpointUrl } from "../../src/client/open-socket.ts";
 import { openSocket } from "../../src/client/open-socket.ts";
 import {
   MAX_RANGE_LIMIT,

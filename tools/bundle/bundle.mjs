@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { build } from "rolldown";
 import { EXTERNALS } from "./externals.mjs";
+import { lazyModules } from "./lazy-modules.mjs";
 import { licenseFiles } from "./licenses.mjs";
 import { ROOT } from "./sources.cjs";
 
@@ -67,7 +68,7 @@ export async function bundle(entries, commands = {}) {
     platform: "node",
     transform: { target: `node${/[\d.]+/.exec(engines.node)[0]}` },
     external: [...EXTERNALS, ...LEFT_OUT],
-    plugins: [traceSources(programs), notePackages(contained)],
+    plugins: [traceSources(programs), notePackages(contained), lazyModules()],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     write: false,
     output: {

@@ -5,6 +5,7 @@ export const EXTERNALS = [
   "@peculiar/x509",
   "bcrypt",
   "reflect-metadata",
+  "string-width",
 ];
 
 /**

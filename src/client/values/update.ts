@@ -12,7 +12,9 @@ import { entryOf } from "./entry.ts";
 import { keyText } from "./key-text.ts";
 
 /** The pause after a failed compare-and-swap. It is short, so that a writer that keeps winning cannot starve others. */
-const BACK_OFF = { firstMs: 2, mostMs: 30 };
+const BACK_OFF = { firstMs: 2, mostMs: 250 };
+/** The share of its time that a call may spend on the pause of `UpdatePacer`. */
+const PACED_SHARE = 0.25;
 
 const RESULT = "The result of the function";
 
@@ -23,10 +25,10 @@ export async function update<V>(
   change: (value: V | undefined) => V | Promise<V>,
   options: UpdateOptions,
 ): Promise<{ readonly value: V; readonly revision: number }> {
-  const { raw, limiter, guards, format } = scope;
+  const { raw, limiter, pacer, guards, format } = scope;
   const { ttlMs, sliding = false } = options;
   const { clock } = raw.calls;
-  const name = scope.namespace.name(key);
+  const [name, wholeKey] = [scope.namespace.name(key), keyText(key)];
   const left = raw.calls.deadline(options);
   const late = new EitherSignal(options.signal);
   let conflicts = 0;
@@ -34,8 +36,13 @@ export async function update<V>(
     const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed. Updates of one key run one at a time, so spread a high rate over several keys.`;
     late.abort(new SynodError("SYNOD_ERR_TIMEOUT", message + raw.calls.explainDelay()));
   });
+  // Fix the end of the pause now, so that the pauses of calls that wait for each other do not add up.
+  const waitMs = Math.min(pacer.waitMs(wholeKey, clock.nowMs(), clock.random()), PACED_SHARE * left().timeoutMs);
+  const pacedMs = clock.nowMs() + waitMs;
   const attempts = async (): Promise<{ value: V; revision: number }> => {
-    for (;;) {
+    if (pacedMs > clock.nowMs()) await pause(clock, pacedMs - clock.nowMs(), late.signal);
+    late.signal.throwIfAborted();
+    for (const startMs = clock.nowMs(); ;) {
       const [record] = (await raw.read(getQuery(key), left())).items;
       const result = await orAborted(Promise.resolve(change(record && wholeValue(scope, record))), late.signal);
       const bytes = valueOf(format.encode(format.settle ? format.settle(result, RESULT, name) : result, RESULT));
@@ -46,7 +53,9 @@ export async function update<V>(
         const put = { type: "put", key, value: bytes, lease } as const;
         const unchanged = { ...left(), guards, prevRevision: record?.modRevision ?? 0 };
         const startsTtl = ttlMs !== undefined && (sliding || put.lease === NO_LEASE);
-        return { value, ...(await raw.writeKey(startsTtl ? { ...put, lease: NO_LEASE, ttlMs } : put, unchanged)) };
+        const written = await raw.writeKey(startsTtl ? { ...put, lease: NO_LEASE, ttlMs } : put, unchanged);
+        pacer.succeeded(wholeKey, conflicts, startMs, clock.nowMs());
+        return { value, ...written };
       } catch (error) {
         if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_PRECONDITION") throw error;
       }
@@ -56,7 +65,7 @@ export async function update<V>(
   };
   try {
     // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
-    return await limiter.take(`updates of ${JSON.stringify(keyText(key))}`, MAX_CALLS, late.signal, attempts);
+    return await limiter.take(`updates of ${JSON.stringify(wholeKey)}`, MAX_CALLS, late.signal, attempts);
   } finally {
     cancelTimeout();
     late.end();

@@ -8,7 +8,7 @@ import { kvRoutes } from "../../../src/server/http/kv-routes.ts";
 import { jsonRoutes } from "../../../src/server/http/server.ts";
 import type { SynodClient } from "../../../src/client/client.ts";
 import { ClientConnection } from "../../../src/client/connection.ts";
-import { endpointUrl } from "../../../src/client/endpoint.ts";
+import { endpointUrl } from "../../../src/client/open-socket.ts";
 import { fetchWith, type FetchOptions } from "../../../src/security/credentials/authenticated-fetch.ts";
 import { holdLock } from "../../harness/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";

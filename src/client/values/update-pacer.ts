@@ -1,0 +1,38 @@
+/** The pause grows while a key's updates have more conflicts than this, and shrinks while they have fewer. */
+const TOLERATED_CONFLICTS = 1.25;
+const FACTOR = 1.25;
+const MAX_STEPS = 3;
+const MAX_PAUSE_MS = 2_500;
+
+interface Pace {
+  readonly pauseMs: number;
+  readonly endedMs: number;
+}
+
+/**
+ * Makes a client pause between its updates of a contended key. If only the losers of a conflict waited, they would have
+ * to wait long to save attempts, and could starve. With this, most writers rest, and the few others retry soon.
+ */
+export class UpdatePacer {
+  /** By key, with the oldest first. */
+  readonly #paces = new Map<string, Pace>();
+
+  /** How long an update of the key should wait. `random` is in [0, 1). */
+  waitMs(key: string, nowMs: number, random: number): number {
+    const pace = this.#paces.get(key);
+    return pace === undefined ? 0 : Math.max(0, pace.endedMs + pace.pauseMs * (1 - random / 2) - nowMs);
+  }
+
+  /** Notes an update whose first attempt began at `startMs`. */
+  succeeded(key: string, conflicts: number, startMs: number, nowMs: number): void {
+    for (const [each, { endedMs }] of this.#paces) {
+      if (startMs - endedMs < 2 * MAX_PAUSE_MS) break;
+      this.#paces.delete(each);
+    }
+    const excess = Math.min(MAX_STEPS, conflicts - TOLERATED_CONFLICTS);
+    const scaledMs = (this.#paces.get(key)?.pauseMs ?? 0) * FACTOR ** excess;
+    const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(scaledMs, excess > 0 ? (nowMs - startMs) / 2 : 0));
+    this.#paces.delete(key);
+    if (pauseMs >= 1) this.#paces.set(key, { pauseMs, endedMs: nowMs });
+  }
+}

@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import { UpdatePacer } from "../../src/client/values/update-pacer.ts";
+
+it("pauses only after several conflicts, only for that key, and less after each quiet update", () => {
+  const pacer = new UpdatePacer();
+  pacer.succeeded("a", 1, 0, 400);
+  expect(pacer.waitMs("a", 400, 0)).toBe(0);
+  pacer.succeeded("a", 4, 400, 800);
+  expect([pacer.waitMs("a", 800, 0), pacer.waitMs("a", 950, 0), pacer.waitMs("b", 800, 0)]).toEqual([200, 50, 0]);
+  const waits = Array.from({ length: 20 }, () => (pacer.succeeded("a", 0, 800, 800), pacer.waitMs("a", 800, 0)));
+  expect([waits[0]?.toFixed(), waits.at(-1)]).toEqual(["151", 0]);
+});
+
+it("has a longest pause, and forgets it after a rest", () => {
+  const pacer = new UpdatePacer();
+  pacer.succeeded("a", 50, 0, 60_000);
+  expect(pacer.waitMs("a", 60_000, 0)).toBe(2_500);
+  pacer.succeeded("a", 0, 70_000, 70_001);
+  expect(pacer.waitMs("a", 70_001, 0)).toBe(0);
+});
