@@ -4,7 +4,6 @@ import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
 // The name of the package leads to the built client, and not to its sources.
 import { SynodClient } from "synod";
-import { defineMachine, startReplica } from "synod/replica";
 import { freePorts } from "../../test/harness/free-ports.ts";
 import { inTurn, withClients } from "../load/clients.ts";
 import { entryAt, type Feature, PREFIX, type Program, repeat, type Run } from "./feature.ts";
@@ -122,6 +121,7 @@ async function restartWorkers({ url, size, begin }: Run): Result {
 
 /** One replica, whose state grows with each command. */
 async function executeCommands({ size, begin }: Run): Result {
+  const { defineMachine, startReplica } = await import("synod/replica");
   const machine = defineMachine({
     initial: new Map<string, string>(),
     apply: (state, [key, value]: readonly [string, string]) => void state.set(key, value),
@@ -185,5 +185,5 @@ export const CLIENT: readonly Feature[] = [
     synod: each((client, index) => client.oncePerTick(`job-${index}`, nothing, { everyMs: 3_600_000 })),
   },
   { id: "sharePartitions", size: [5, "workers"], item: "move", synod: restartWorkers },
-  { id: "own state machine", size: [10_000, "commands"], synod: executeCommands },
+  { id: "own state machine", size: [3_000, "commands"], synod: executeCommands },
 ];

@@ -1,7 +1,6 @@
 // The HTTP API beside etcd's JSON gateway, and the views of the console.
 import { EventEmitter } from "node:events";
 import { requestTo } from "../../src/console/server/link-token.ts";
-import { serveLive } from "../../src/local/dev/live-server.ts";
 import { base64, call } from "../systems/etcd-http.ts";
 import { type Contend, ETCD_GATEWAY, SYNOD_HTTP } from "../systems/http-locks.ts";
 import { entryAt, type Feature, PREFIX, type Program, repeat } from "./feature.ts";
@@ -122,8 +121,9 @@ export const HTTP: readonly Feature[] = [
 const view =
   (path: string): Program =>
   async ({ url, begin }) => {
+    const { serveLive } = await import("../../src/local/dev/live-server.ts");
     const nodes = () => [{ name: "n1", url, state: "running", pid: null } as const];
-    const source = Object.assign(new EventEmitter(), { list: () => [], reachable: nodes });
+    const source = Object.assign(new EventEmitter(), { list: nodes, reachable: nodes });
     const options = {
       cluster: "bench",
       command: () => "synod",

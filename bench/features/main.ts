@@ -73,6 +73,7 @@ await inTemporaryDirectory(async (directory) => {
         ...(others ? [rowOf("… with etcd", feature, others)] : []),
       ];
       for (const row of added) console.error(row.join(" | "));
+      if (own[0].remark) console.error(`  ${own[0].remark} → ${own[1].remark}`);
       rows.push(...added);
       if (own[0].remark)
         remarks.push(`- \`${feature.id}\`: ${own[0].remark}. At ten times the size: ${own[1].remark}.`);

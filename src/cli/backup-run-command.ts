@@ -15,7 +15,7 @@ import { openStore } from "../backup/archive/backup-location.ts";
 import { callKeys, clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { parseSeconds } from "./value-parsers.ts";
-import { connectAdmin } from "./connect.ts";
+import { connectAdmin } from "./whole-clients.ts";
 
 /**
  * How long the last output may take before the process exits by force, so that a hanging upload cannot keep it alive.

@@ -4,7 +4,7 @@ import { Command, Option } from "commander";
 import { systemClock } from "../base/system/system-clock.ts";
 import { checkWrites } from "../chaos/check-writes.ts";
 import { onStopSignal } from "./child-command/signals.ts";
-import { connect } from "./connect.ts";
+import { connect } from "./whole-clients.ts";
 import { MemberClient } from "../engine/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { findingsIn } from "../client/admin/describe-health.ts";

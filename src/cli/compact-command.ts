@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { connect } from "./connect.ts";
+import { connect } from "./whole-clients.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { parseCount } from "./value-parsers.ts";
 

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
-import { connectAdmin } from "./connect.ts";
+import { connectAdmin } from "./whole-clients.ts";
 
 const STEPS = `save the keys of a member whose log differs, and clear the alarm
 

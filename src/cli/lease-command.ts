@@ -2,7 +2,8 @@ import { Command } from "commander";
 import { count, printableJson } from "../base/text/printable.ts";
 import type { SynodClient } from "../client/client.ts";
 import { keyText } from "../client/values/key-text.ts";
-import { connect, connectRaw } from "./connect.ts";
+import { connectRaw } from "./connect.ts";
+import { connect } from "./whole-clients.ts";
 import { writeOutput } from "./output.ts";
 import { leaseToText } from "../store/leases/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
@@ -10,6 +11,9 @@ import { toMs } from "../base/time/clock.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { tableInParts } from "./table.ts";
 import { parseLease, parsePeriod } from "./value-parsers.ts";
+
+/** The keys of one lease can take 1 MiB. */
+const READS_AT_ONCE = 32;
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");
@@ -57,9 +61,12 @@ async function list({ endpoint, json }: EndpointFlags & { readonly json?: true }
   const table = tableInParts(["LEASE", "TTL", "LEFT", "KEYS"]);
   for (let page = await client.read({ type: "leases" }, {}); ;) {
     const leases = [];
-    for (const { id, ttlMs, remainingMs } of page.leases) {
-      const { keys, more } = await client.read({ type: "lease", id, keys: true }, {});
-      leases.push({ id: leaseToText(id), ttlMs, remainingMs, keys: keys.map(keyText), more });
+    for (let from = 0; from < page.leases.length; from += READS_AT_ONCE) {
+      const reads = page.leases.slice(from, from + READS_AT_ONCE).map(async ({ id, ttlMs, remainingMs }) => {
+        const { keys, more } = await client.read({ type: "lease", id, keys: true }, {});
+        return { id: leaseToText(id), ttlMs, remainingMs, keys: keys.map(keyText), more };
+      });
+      leases.push(...(await Promise.all(reads)));
     }
     const rows = leases.map(({ id, ttlMs, remainingMs, keys, more }) => [
       id,

@@ -13,7 +13,7 @@ import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./s
 import { formatTable } from "./table.ts";
 import { parseMemberAddress, parseMemberId, parseCount, parseUrls, parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
-import { connectAdmin } from "./connect.ts";
+import { connectAdmin } from "./whole-clients.ts";
 
 /** How long to retry a change whose outcome is unknown, in milliseconds. */
 const RETRY_MS = 60_000;

@@ -80,3 +80,20 @@ describe("the bundle", () => {
     expect([await ended, output]).toEqual([1, expect.stringMatching(/^SYNOD_ERR_INTERNAL: /)]);
   });
 });
+
+it.for(["kv get k", "status", "lock job -- true", "--endpoint 127.0.0.1:1 locks", "member list"])(
+  "synod %s loads no other command, and no module of Node.js that it does not use",
+  async (line) => {
+    const report =
+      "process.on('exit', () => console.log(JSON.stringify([Object.keys(require.cache), process.moduleLoadList])))";
+    const preload = join(scratch.directory(), "report.cjs");
+    writeFileSync(preload, report);
+    const words = line.replace(/ -- .*|$/, " --help").split(" ");
+    const program = new Program([process.execPath, "--require", preload, join(ROOT, "dist/main.js"), ...words]);
+    expect(await program.ended).toBe(0);
+    const [files, modules] = JSON.parse(program.output.trimEnd().split("\n").at(-1) ?? "") as string[][];
+    const name = words.find((word) => /^[a-z]/.test(word));
+    expect(files?.flatMap((file) => /\/(\w+)-command-[\w-]{8}\.js$/.exec(file)?.[1] ?? [])).toEqual([name]);
+    expect(modules?.filter((module) => /^NativeModule (tls|zlib|https|child_process)$/.test(module))).toEqual([]);
+  },
+);

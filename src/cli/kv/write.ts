@@ -12,7 +12,6 @@ import { toMs } from "../../base/time/clock.ts";
 import { clusterOf, type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { undoLine } from "./revert-line.ts";
-import { sendTransaction } from "./transaction.ts";
 
 interface Written {
   readonly revision: number;
@@ -54,6 +53,7 @@ export async function del(
 
 async function deletePrefix(prefix: string, flags: WriteFlags, command: Command): Promise<void> {
   await using raw = connectRaw(flags.endpoint);
+  const { sendTransaction } = await import("./transaction.ts");
   const { results } = await sendTransaction(raw, { then: [{ delete: { prefix } }] }, flags);
   const { revision, deleted } = results[0] as Required<Written>;
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
