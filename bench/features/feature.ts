@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 
-/** What a program gets. It runs in a process of its own, so that its CPU time and memory are those of a client. */
+/** The input of a program, which runs in a process of its own, so that its CPU time and memory are those of a client. */
 export interface Run {
   readonly url: string;
   readonly size: number;
@@ -21,9 +21,9 @@ export interface Feature {
   readonly id: string;
   /** The usual size, and what it counts. */
   readonly size: readonly [number, string];
-  /** What the costs are divided by, if that is not what the size counts. */
+  /** The unit of the costs, if it is not the unit of the size. */
   readonly item?: string;
-  /** What the store has at the start, as many as the size says. Otherwise it is empty. */
+  /** The content of the store at the start, in the number that the size says. By default it is empty. */
   readonly given?: "keys" | "locks";
   readonly synod: Program | Commands;
   /** The same through etcd's counterpart of the interface. */

@@ -16,7 +16,7 @@ const PASSES = ["delete", "shrink", "grow"] as const;
 
 /** The rest of a message is for the guard and the session. */
 const MAX_BYTES = LIMITS.messageBytes.value - 64 * 1024;
-/** What the nested transaction for a key with a TTL takes from the limit on steps. */
+/** The nested transaction for a key with a TTL counts as this many steps toward their limit. */
 const TTL_STEPS = 2;
 
 /** Groups keys into the largest batches that fit into one transaction each, under this many `guards`. */
