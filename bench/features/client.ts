@@ -11,7 +11,7 @@ import { entryAt, type Feature, PREFIX, type Program, repeat, type Run } from ".
 const CALLERS = 20;
 /** How often each of several contenders takes its turn. */
 const TURNS = 10;
-const UPDATE_MS = 4_000;
+const UPDATE_MS = 8_000;
 /** The pace of a rolling restart, relative to the TTL, is that of a pod every two seconds with the default TTL. */
 const DEPLOY = { ttlMs: 2_000, stepMs: 400, partitionsOfEach: 6.4 };
 
@@ -161,6 +161,7 @@ export const CLIENT: readonly Feature[] = [
     }),
   },
   { id: "update", size: [10, "writers"], item: "update", synod: updateOneKey },
+  { id: "update, crowded", size: [30, "writers"], item: "update", synod: updateOneKey },
   { id: "TTL", size: KEYS, synod: expire },
   { id: "keepLease", size: [200, "leases"], synod: each((client) => client.keepLease()) },
   { id: "register", size: [200, "keys"], synod: each((client, index) => client.register(...entryAt(index))) },

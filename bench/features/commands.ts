@@ -31,7 +31,7 @@ export const COMMANDS: readonly Feature[] = [
   short("lock", "synod lock job -- true", "etcdctl lock job -- true"),
   short("lock, minimal script", `${MINIMAL} lock`),
   short("elect", "synod elect job -- true"),
-  short("register", "synod register k v -- true"),
+  short("register, command", "synod register k v -- true"),
   short("lease grant", "synod lease grant --ttl 60", "etcdctl lease grant 60"),
   short("status", "synod status", "etcdctl endpoint status --cluster"),
   short("status, minimal script", `${MINIMAL} status`),
