@@ -25,7 +25,7 @@ import { printNotice } from "./output.ts";
 /** Changes that never pause delay a run by at most this many times --debounce. */
 const MAX_DELAYS = 10;
 const SKIPS = "synod: --dir skips synod's own keys, keys with a lease or a TTL, and names that begin with a dot.\n";
-const NO_KEYS = "synod: this cluster has no key with the prefix, so it may be the wrong one. No file is deleted.\n";
+const NO_KEYS = "synod: this cluster has no key with the prefix, so it may be the wrong one. Nothing is deleted.\n";
 
 export interface RunFlags {
   readonly dir?: string;
@@ -44,20 +44,20 @@ export async function watchAndRun(
   const scope = { ...rootScope(client), format: BYTES };
   using mirror = await untilSuccess({ clock: systemClock, signal }, () => startMirror(scope, prefix, {}, keeps));
   let [changed, changedMs, woken] = [new Set(mirror.keys()), 0, new AbortController()];
-  /** Aborts when the client leaves the last cluster in which the prefix had keys. */
-  let keysLeft = mirror.size > 0 ? client.clusterLeft : null;
+  /** Aborts when the client leaves the last cluster in which the prefix had keys. Null until it has had any. */
+  let lastClusterLeft = mirror.size > 0 ? client.clusterLeft : null;
   mirror.onChange((keys) => {
     for (const key of keys) changed.add(key);
-    if (mirror.size > 0) keysLeft = client.clusterLeft;
+    if (mirror.size > 0) lastClusterLeft = client.clusterLeft;
     changedMs = performance.now();
     woken.abort();
   });
   for (;;) {
     woken = new AbortController();
     // A new or wrong cluster is empty too. So believe that all keys are gone only if this has seen them go.
-    const isInDoubt = mirror.size === 0 && keysLeft?.aborted !== false;
-    if (isInDoubt && (update !== undefined || keysLeft !== null)) printNotice(NO_KEYS);
-    if (!isInDoubt || keysLeft === null) {
+    const isInDoubt = mirror.size === 0 && (lastClusterLeft === null || lastClusterLeft.aborted);
+    if (isInDoubt && (update !== undefined || lastClusterLeft !== null)) printNotice(NO_KEYS);
+    if (!isInDoubt || lastClusterLeft === null) {
       // Take the directory's content and the command's input in one turn of the event loop, so both have one revision.
       const input = inputOf(mirror.revision, [...changed], command.length > 0 ? [...mirror] : []);
       changed = new Set();

@@ -100,7 +100,16 @@ it("loses no file of somebody else, and repairs the directory before each run", 
   await client.transaction({ then: ["other", "same", "edited"].map((name) => ({ delete: `p/${name}` })) });
   await expect.poll(() => runs().length).toBe(2);
   expect(files()).toEqual([".", "edited", "removed", "same", "stale"]);
-  expect([read("d/edited"), read("d/.synod-replaced/other")]).toEqual(["mine", "other"]);
+  expect(read("d/edited")).toBe("mine");
+  fs.writeFileSync(path("d/other"), "again");
+  await client.put("p/other", "new");
+  await expect.poll(() => read("d/other")).toBe("new");
+  expect(
+    fs
+      .globSync("d/.synod-replaced/*/other", { cwd: path("") })
+      .map(read)
+      .sort(),
+  ).toEqual(["again", "other"]);
   await client.delete({ prefix: "p/" });
   await expect.poll(files).toEqual([".", "edited", "same", "stale"]);
 });
@@ -115,10 +124,13 @@ it("deletes the temporary files of a killed watch, but no file for a cluster wit
   await first.ended;
   const [list = ""] = fs.globSync(".synod-*.json", { cwd: path("d") });
   fs.mkdirSync(path("d/b"));
+  const latin1 = Buffer.concat([Buffer.from(path("d/gr")), Buffer.of(0xfc)]);
+  fs.writeFileSync(latin1, "");
   fs.writeFileSync(path(`d/b/${list.replace(".json", "-1.tmp")}`), "");
   await client.delete("p/a");
   const second = person.start(line);
   await second.says(/may be the wrong one/);
+  fs.rmSync(latin1);
   expect(files()).toEqual([".", "a"]);
   await client.put("p/b", "1");
   await expect.poll(files).toEqual([".", "b"]);

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { systemClock } from "../../src/base/system/system-clock.ts";
 import { UpdatePacer } from "../../src/client/values/update-pacer.ts";
 
 it("pauses only after several conflicts, only for that key, and less after each quiet update", () => {
@@ -9,6 +10,18 @@ it("pauses only after several conflicts, only for that key, and less after each 
   expect([pacer.waitMs("a", 800, 0), pacer.waitMs("a", 950, 0), pacer.waitMs("b", 800, 0)]).toEqual([200, 50, 0]);
   const waits = Array.from({ length: 20 }, () => (pacer.succeeded("a", 0, 800, 800), pacer.waitMs("a", 800, 0)));
   expect([waits[0]?.toFixed(), waits.at(-1)]).toEqual(["151", 0]);
+});
+
+it("a further update ends the pause, and goes second", async () => {
+  const [pacer, order, { signal }] = [new UpdatePacer(), [] as number[], new AbortController()];
+  const stopped = { ...systemClock, nowMs: () => 400, schedule: () => () => {} };
+  pacer.succeeded("a", 4, 0, 400);
+  const update = (call: number) => pacer.pause("a", 1_000, stopped, signal).then(() => order.push(call));
+  const first = update(1);
+  await new Promise(setImmediate);
+  expect(order).toEqual([]);
+  await Promise.all([first, update(2), update(3)]);
+  expect(order).toEqual([1, 2, 3]);
 });
 
 it("has a longest pause, and forgets it after a rest", () => {

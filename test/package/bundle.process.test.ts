@@ -97,3 +97,14 @@ it.for(["kv get k", "status", "lock job -- true", "--endpoint 127.0.0.1:1 locks"
     expect(modules?.filter((module) => /^NativeModule (tls|zlib|https|child_process)$/.test(module))).toEqual([]);
   },
 );
+
+it("the bundled simulator replaces the randomness of node:crypto", async () => {
+  const script = `import { randomUUID } from "node:crypto";
+    import { defineMachine } from "synod/replica";
+    import { simulate } from "synod/simulate";
+    const machine = defineMachine({ initial: { id: "" }, apply: (state) => void (state.id = randomUUID()) });
+    await simulate(machine, { commands: ({ execute }) => execute(1) });`;
+  const program = new Program([process.execPath, "--input-type=module", "--eval", script], {}, ROOT);
+  expect(await program.ended).toBe(1);
+  expect(program.output).toContain("Likely mistake: apply calls crypto.randomUUID()");
+});

@@ -4,7 +4,10 @@ import { createRequire } from "node:module";
 const SLOW = /^(node:)?(child_process|crypto|(dns|fs|readline)\/promises|https|tls|worker_threads|zlib)$/;
 const MARK = "\0lazy:";
 
-/** A plugin that makes the bundle load those modules of Node.js when one of their exports is first used. */
+/**
+ * A plugin that makes the bundle load those modules of Node.js when one of their exports is first used. An import then
+ * gives a read-only stand-in, so code that changes such a module must use `process.getBuiltinModule`.
+ */
 export function lazyModules() {
   const resolve = (id, importer) => (importer?.startsWith(MARK) ? null : MARK + id.replace(/^node:/, ""));
   const load = (id) => {

@@ -2,23 +2,23 @@ import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { anyObject } from "../../base/input/checks.ts";
+import { anyObject, listOf, text } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { printableJson } from "../../base/text/printable.ts";
 import { keyBytes } from "../../client/values/key-text.ts";
-import type { KeyDirectory } from "./key-directory.ts";
+import { isDenied, type KeyDirectory } from "./key-directory.ts";
 
-/** Where a file that somebody else wrote is kept when a key replaces it. */
+/** Has the copies of other files, each below the start of its hash, so that none replaces another. */
 const REPLACED = ".synod-replaced";
 
-const digestOf = (content: Uint8Array): string => hash("sha256", content, "base64url");
+const digestOf = (content: Uint8Array): string => hash("sha256", content);
 
 /**
  * Makes a directory equal to a mirror, and returns a message for each file where that fails or surprises. It is
  * synchronous, so that the directory gets the keys of one revision.
  *
- * A list in the directory has the hash of each file that was written, also by an earlier process. Only a file with that
- * content is deleted or lost.
+ * A list in the directory has the hash of each file that was written, also by an earlier process. Any other file is
+ * never deleted, and is copied before a key replaces it.
  */
 export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, Uint8Array>): string[] {
   const messages: string[] = [];
@@ -26,8 +26,8 @@ export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, 
     try {
       work();
     } catch (error) {
-      if (!(error instanceof SynodError)) throw error;
-      messages.push(`a file is not up to date. ${error.message}`);
+      if (!(error instanceof SynodError || isDenied(error))) throw error;
+      messages.push(`a file is not up to date. ${(error as Error).message}`);
     }
   };
   const values = new Map<string, Uint8Array>();
@@ -35,7 +35,7 @@ export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, 
   const list = `${directory.ownName}.json`;
   const written = readList(directory, list);
   const isOurs = (name: string, content: Uint8Array | null): boolean =>
-    content !== null && written.get(name) === digestOf(content);
+    content !== null && written.get(name)?.includes(digestOf(content)) === true;
   for (const name of written.keys()) {
     if (values.has(name)) continue;
     attempt(() => isOurs(name, directory.read(name)) && directory.remove(name));
@@ -47,24 +47,32 @@ export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, 
       const content = directory.read(name);
       if (content?.equals(value)) return;
       if (content !== null && !isOurs(name, content)) {
-        directory.link(name, `${REPLACED}/${name}`);
-        messages.push(`a key replaces the file ${printableJson(name)} of somebody else, which is now in ${REPLACED}.`);
+        const copies = `${REPLACED}/${digestOf(content).slice(0, 12)}`;
+        directory.copy(name, `${copies}/${name}`);
+        messages.push(`a key replaces the file ${printableJson(name)} of somebody else. Its copy is in ${copies}.`);
       }
-      written.set(name, digestOf(value));
+      written.set(name, [digestOf(value), ...(content === null ? [] : [digestOf(content)])]);
       outdated.set(name, value);
     });
-  // List a file before it is written, so that none is forgotten if this process is killed.
-  directory.write(list, Buffer.from(JSON.stringify(Object.fromEntries(written))));
-  for (const [name, value] of outdated) attempt(() => directory.write(name, value));
-  attempt(() => messages.push(...directory.others(values)));
-  return messages;
+  const saveList = (): unknown => directory.write(list, Buffer.from(JSON.stringify(Object.fromEntries(written))));
+  // List a file with both contents before it is written, because this process can be killed at any point.
+  saveList();
+  for (const [name, value] of outdated)
+    attempt(() => {
+      directory.write(name, value);
+      written.set(name, [digestOf(value)]);
+    });
+  saveList();
+  return [...messages, ...directory.others(values)];
 }
 
-function readList(directory: KeyDirectory, name: string): Map<string, unknown> {
+function readList(directory: KeyDirectory, name: string): Map<string, readonly string[]> {
   const path = join(directory.root, name);
   // A crash of the machine can leave the list empty.
   const json = (directory.check(name) && readFileSync(path, "utf8")) || "{}";
   const entries = Object.entries(anyObject(parseJson(json, { maxParts: Infinity }), path));
   // Check each name, so that an edited list cannot lead out of the directory.
-  return new Map(entries.map(([file, digest]) => [directory.nameOf(directory.keyOf(file)), digest]));
+  return new Map(
+    entries.map(([file, hashes]) => [directory.nameOf(directory.keyOf(file)), listOf(text)(hashes, path)]),
+  );
 }

@@ -16,6 +16,10 @@ const NAMED_FILES = 10;
 const UNFIT_NAME = /^\.{0,2}$|\0/;
 const UNFIT_ON_WINDOWS = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/iu;
 
+export function isDenied(error: unknown): boolean {
+  return ["EACCES", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "");
+}
+
 /** The directories on the way to a file, such as `a` and `a/b` for `a/b/c`. */
 export function parentsOf(name: string): string[] {
   return Array.from(name.matchAll(/\//g), ({ index }) => name.slice(0, index));
@@ -43,7 +47,7 @@ export class KeyDirectory {
     if (fs.statSync(path, { throwIfNoEntry: false })?.isFile()) throw badRequest(`${path} is a file, not a directory.`);
     fs.mkdirSync(path, { recursive: true });
     const directory = new KeyDirectory(path, prefix);
-    for (const name of directory.names())
+    for (const name of directory.names({ skipsOdd: true }))
       if (basename(name).startsWith(`${directory.ownName}-`)) directory.remove(name);
     return directory;
   }
@@ -73,14 +77,26 @@ export class KeyDirectory {
     throw badRequest(`The key ${quoteBytes(key)} cannot be the name of a file.`);
   }
 
-  /** The names of everything but directories, sorted as their keys are. It does not look into a hidden directory. */
-  names(): string[] {
+  /**
+   * The names of everything but directories, sorted as their keys are. It does not look into a hidden directory. With
+   * `skipsOdd`, it leaves out forbidden directories and names that are not UTF-8, instead of failing.
+   */
+  names({ skipsOdd = false } = {}): string[] {
+    const entriesOf = (parent: string): fs.Dirent<Buffer>[] => {
+      try {
+        return fs.readdirSync(join(this.root, parent), { withFileTypes: true, encoding: "buffer" });
+      } catch (error) {
+        if (skipsOdd && isDenied(error)) return [];
+        throw error;
+      }
+    };
     const within = (parent: string): string[] =>
-      fs.readdirSync(join(this.root, parent), { withFileTypes: true, encoding: "buffer" }).flatMap((entry) => {
+      entriesOf(parent).flatMap((entry) => {
         const name = parent + entry.name.toString();
         const isHidden = entry.name.toString().startsWith(".");
-        if (!isHidden && !isUtf8(entry.name)) throw this.#problem(name, "has a name that is not UTF-8");
-        return entry.isDirectory() && !isHidden ? within(`${name}/`) : name;
+        if (isHidden || isUtf8(entry.name)) return entry.isDirectory() && !isHidden ? within(`${name}/`) : name;
+        if (skipsOdd) return [];
+        throw this.#problem(name, "has a name that is not UTF-8");
       });
     const names = within("").map((name) => Buffer.from(name));
     return names.sort(Buffer.compare).map(String);
@@ -88,7 +104,7 @@ export class KeyDirectory {
 
   /** A sentence about the files that are neither hidden nor `known`, if there are any. */
   others(known: Pick<ReadonlySet<string>, "has">): string[] {
-    const names = this.names().filter((name) => !known.has(name) && !this.isHidden(this.keyOf(name)));
+    const names = this.names({ skipsOdd: true }).filter((name) => !known.has(name) && !this.isHidden(this.keyOf(name)));
     const first = names.slice(0, NAMED_FILES).map((name) => printableJson(name));
     return names.length === 0
       ? []
@@ -125,11 +141,11 @@ export class KeyDirectory {
     return found ? fs.readFileSync(join(this.root, name)) : null;
   }
 
-  /** Gives a file a second name, in place of any file with that name. */
-  link(name: string, second: string): void {
-    this.remove(second);
-    fs.mkdirSync(dirname(join(this.root, second)), { recursive: true });
-    fs.linkSync(join(this.root, name), join(this.root, second));
+  /** Copies a file with its permissions, unless the target exists. */
+  copy(name: string, target: string): void {
+    if (this.check(target) !== undefined) return;
+    fs.mkdirSync(dirname(join(this.root, target)), { recursive: true });
+    fs.copyFileSync(join(this.root, name), join(this.root, target));
   }
 
   /**

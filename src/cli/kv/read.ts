@@ -1,6 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { writeOutput } from "../output.ts";
+import { tableInParts } from "../table.ts";
 import { printable, printableJson, showBytes } from "../../base/text/printable.ts";
 import { keyOf, rangeOf } from "../../api/bytes.ts";
 import type { ReadOptions } from "../../client/options.ts";
@@ -42,7 +43,7 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
   await using client = connectRaw(flags.endpoint);
   const range = { ...rangeOf(prefix), revision: await revisionOf(client, rangeOf(prefix), flags) };
   const line = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
-  const show = line ? (items: readonly RangeItem[]): string => items.map(line).join("") : await tableOfKeys();
+  const show = line ? (items: readonly RangeItem[]): string => items.map(line).join("") : tableOfKeys();
   let hasMore = false;
   for await (const { items, more } of pagesOf(client, range, (query) => client.read(query, optionsOf(flags)), limit)) {
     hasMore = more;
@@ -59,9 +60,8 @@ function optionsOf({ local }: ReadFlags): ReadOptions {
   return { consistency: local ? "local" : "linearizable" };
 }
 
-async function tableOfKeys(): Promise<(items: readonly RangeItem[]) => string> {
-  // Import the table code only here, because string-width is slow to load and `synod kv put` imports this file too.
-  const table = (await import("../table.ts")).tableInParts(["KEY", "REVISION", "VERSION", "BYTES", "TIME", "AUTHOR"]);
+function tableOfKeys(): (items: readonly RangeItem[]) => string {
+  const table = tableInParts(["KEY", "REVISION", "VERSION", "BYTES", "TIME", "AUTHOR"]);
   return (items) => table(items.map(rowOf));
 }
 

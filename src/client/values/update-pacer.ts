@@ -1,8 +1,13 @@
+import { EitherSignal } from "../../base/time/abort-signals.ts";
+import { type Clock, pause } from "../../base/time/clock.ts";
+
 /** The pause grows while a key's updates have more conflicts than this, and shrinks while they have fewer. */
 const TOLERATED_CONFLICTS = 1.25;
 const FACTOR = 1.25;
 const MAX_STEPS = 3;
 const MAX_PAUSE_MS = 2_500;
+/** An update can also be slow for other reasons, such as a failover. So its conflicts limit the pause that it causes. */
+const MAX_MS_PER_CONFLICT = 250;
 
 interface Pace {
   readonly pauseMs: number;
@@ -16,6 +21,25 @@ interface Pace {
 export class UpdatePacer {
   /** By key, with the oldest first. */
   readonly #paces = new Map<string, Pace>();
+  readonly #pauses = new Map<string, { readonly cut: EitherSignal; readonly over: Promise<void> }>();
+
+  /**
+   * Waits for at most `maxMs` before an update. A further update of the key ends the pause, because it may have less
+   * time. Both then go on in the order of their calls.
+   */
+  pause(key: string, maxMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
+    const current = this.#pauses.get(key);
+    current?.cut.abort();
+    const waitMs = Math.min(maxMs, this.waitMs(key, clock.nowMs(), clock.random()));
+    if (current !== undefined || waitMs === 0) return current?.over ?? Promise.resolve();
+    const cut = new EitherSignal(signal);
+    const over = pause(clock, waitMs, cut.signal).then(() => {
+      cut.end();
+      this.#pauses.delete(key);
+    });
+    this.#pauses.set(key, { cut, over });
+    return over;
+  }
 
   /** How long an update of the key should wait. `random` is in [0, 1). */
   waitMs(key: string, nowMs: number, random: number): number {
@@ -31,7 +55,8 @@ export class UpdatePacer {
     }
     const excess = Math.min(MAX_STEPS, conflicts - TOLERATED_CONFLICTS);
     const scaledMs = (this.#paces.get(key)?.pauseMs ?? 0) * FACTOR ** excess;
-    const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(scaledMs, excess > 0 ? (nowMs - startMs) / 2 : 0));
+    const leastMs = excess > 0 ? Math.min((nowMs - startMs) / 2, conflicts * MAX_MS_PER_CONFLICT) : 0;
+    const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(scaledMs, leastMs));
     this.#paces.delete(key);
     if (pauseMs >= 1) this.#paces.set(key, { pauseMs, endedMs: nowMs });
   }

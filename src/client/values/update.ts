@@ -36,12 +36,7 @@ export async function update<V>(
     const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed. Updates of one key run one at a time, so spread a high rate over several keys.`;
     late.abort(new SynodError("SYNOD_ERR_TIMEOUT", message + raw.calls.explainDelay()));
   });
-  // Fix the end of the pause now, so that the pauses of calls that wait for each other do not add up.
-  const waitMs = Math.min(pacer.waitMs(wholeKey, clock.nowMs(), clock.random()), PACED_SHARE * left().timeoutMs);
-  const pacedMs = clock.nowMs() + waitMs;
   const attempts = async (): Promise<{ value: V; revision: number }> => {
-    if (pacedMs > clock.nowMs()) await pause(clock, pacedMs - clock.nowMs(), late.signal);
-    late.signal.throwIfAborted();
     for (const startMs = clock.nowMs(); ;) {
       const [record] = (await raw.read(getQuery(key), left())).items;
       const result = await orAborted(Promise.resolve(change(record && wholeValue(scope, record))), late.signal);
@@ -64,6 +59,7 @@ export async function update<V>(
     }
   };
   try {
+    await pacer.pause(wholeKey, PACED_SHARE * left().timeoutMs, clock, late.signal);
     // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
     return await limiter.take(`updates of ${JSON.stringify(wholeKey)}`, MAX_CALLS, late.signal, attempts);
   } finally {

@@ -1,8 +1,10 @@
 /// <reference lib="esnext.temporal" />
-import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
+
+/** An import would give the bundle's lazy stand-in, which the user's code does not see. */
+const nodeCrypto = process.getBuiltinModule("node:crypto");
 
 /** The clock and the random numbers that one call of the user's code sees. */
 export interface Surroundings {

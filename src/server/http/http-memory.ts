@@ -1,4 +1,5 @@
 import type { FastifyInstance } from "fastify";
+import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
 import { limitError } from "../../base/limit-errors.ts";
 import type { Account, MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import { bodyTooLarge, refuseUnrouted } from "./http-errors.ts";
@@ -25,7 +26,8 @@ export function refuseWithoutRoom(app: FastifyInstance, accounting: MemoryAccoun
     // Refuse these for good, or their clients would take the lack of memory as a reason to try again.
     if (announced > request.routeOptions.bodyLimit)
       return request.is404 ? refuseUnrouted(request, reply) : done(bodyTooLarge(request));
-    if (announced > 0 && !request.account.admits(announced)) return done(limitError("memory"));
+    const isDiscarded = request.method === "PUT" && announced > MAX_VALUE_BYTES;
+    if (announced > 0 && !isDiscarded && !request.account.admits(announced)) return done(limitError("memory"));
     done(null, payload);
   });
   app.addHook("onSend", (request, reply, payload, done) => {

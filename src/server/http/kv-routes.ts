@@ -72,7 +72,7 @@ export function kvRoutes(): readonly Route[] {
       access: "client",
       params: KEY,
       query: PUT_QUERY,
-      bodyLimit: MAX_VALUE_BYTES,
+      bodyLimit: MAX_VALUE_BYTES + MAX_DISCARDED_BYTES,
       headers: RETRY_HEADER,
       responds: written,
       handler: (input, request, reply) => {

@@ -24,7 +24,7 @@ it("every route refuses for good a body that it could never take, before that is
       Object.keys(methods).map((method) => [method.toUpperCase(), path.replaceAll(/\{\w+\}/g, "1")] as const),
     );
     expect(routes.length).toBeGreaterThan(25);
-    for (const mib of [64, 9]) {
+    for (const mib of [64, 10]) {
       for (const [method, path] of [...routes.filter(([each]) => each !== "HEAD"), ["POST", "/v1/no-route"] as const]) {
         const status = path.includes("no-route") ? 404 : method === "PUT" ? 413 : 400;
         expect(await announce(method, member.url + path, mib), `${method} ${path}`).toMatchObject({
@@ -33,6 +33,10 @@ it("every route refuses for good a body that it could never take, before that is
         });
       }
     }
+    // Python's urllib sends all before it reads, and asks the member to close the connection afterwards.
+    const put = request(`${member.url}/v1/kv/a`, { method: "PUT", agent: false }).end(Buffer.alloc(9 * 2 ** 20));
+    const [[response]] = await Promise.all([once(put, "response"), once(put, "finish")]);
+    expect(response.resume().statusCode).toBe(413);
     const body = JSON.stringify({ key: "YQ==", value: "A".repeat(64 * 2 ** 20) });
     const refused = await fetch(`${member.etcd}/v3/kv/put`, { method: "POST", body });
     expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining("request is too large")]);
