@@ -47,8 +47,8 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
     const run = (line = "false"): Promise<string> => inDeploy(`${exec} ${line} 2>&1 </dev/null`);
     await run("synod kv put p/a 1");
     const reverted = await run(undoLines(await run("synod kv del --prefix p/"))[0]);
-    expect(reverted).toMatch(/brings back 1 key.*Reverted 1 key/s);
-    expect(await run(undoLines(reverted)[0])).toMatch(/deletes 1 key.*Reverted 1 key/s);
+    expect(reverted).toMatch(/1 key to create, 0 to change, 0 to delete.*Reverted 1 key/s);
+    expect(await run(undoLines(reverted)[0])).toMatch(/0 keys to create, 0 to change, 1 to delete.*Reverted 1 key/s);
   });
 
   it("answers a backup to a file with a command that works", async () => {
