@@ -1,2 +1,2 @@
-/** The path and the text of each file. */
-export function licenseFiles(moduleIds: readonly string[]): [string, string][];
+/** Returns the path and the text of each file that it has written. */
+export function writeLicenses(directory: string, moduleIds: readonly string[]): [string, string][];

@@ -33,17 +33,23 @@ export function licenseFiles(moduleIds) {
   });
 }
 
+/** Writes the `licenseFiles` of these modules into `directory`, and returns them. */
+export function writeLicenses(directory, moduleIds) {
+  const files = licenseFiles(moduleIds);
+  for (const [name, text] of files) {
+    mkdirSync(join(directory, dirname(name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  return files;
+}
+
 /** Every page embeds these. They are no modules, so the bundler does not name them. */
 const FONTS = ["@fontsource/young-serif", "@fontsource-variable/figtree"];
 
 /** Writes a page and its license files. The page embeds the licenses too, because people share it as one file. */
 export function writePage(path, html, moduleIds) {
   const fonts = FONTS.map((name) => join(import.meta.dirname, "../../node_modules", name));
-  const files = licenseFiles([...moduleIds, ...fonts]);
-  for (const [name, text] of files) {
-    mkdirSync(join(dirname(path), dirname(name)), { recursive: true });
-    writeFileSync(join(dirname(path), name), text);
-  }
+  const files = writeLicenses(dirname(path), [...moduleIds, ...fonts]);
   const notices = files.filter(([name]) => !name.endsWith(".json")).flat();
   writeFileSync(path, `${html}<!--\n${notices.join("\n").replaceAll("-->", "")}-->\n`);
 }

@@ -1,8 +1,8 @@
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { build } from "vite";
 import synod from "../../package.json" with { type: "json" };
-import { licenseFiles } from "../bundle/licenses.mjs";
+import { writeLicenses } from "../bundle/licenses.mjs";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
@@ -80,10 +80,8 @@ async function writeCode(outDir: string): Promise<void> {
     },
   });
   const chunks = [outputs].flat().flatMap((each) => ("output" in each ? each.output : []));
-  for (const [name, text] of licenseFiles(chunks.flatMap((chunk) => (chunk.type === "chunk" ? chunk.moduleIds : [])))) {
-    await mkdir(dirname(join(outDir, name)), { recursive: true });
-    await writeFile(join(outDir, name), text);
-  }
+  const moduleIds = chunks.flatMap((chunk) => (chunk.type === "chunk" ? chunk.moduleIds : []));
+  writeLicenses(outDir, moduleIds);
 }
 
 /** One file has the public types. All declaration files together would be larger than the code. */

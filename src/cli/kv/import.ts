@@ -78,12 +78,15 @@ function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): P
       for (const { key, value, ttlMs, leased, hasExtras, isDirectory } of batch) {
         const { value: before, ttlMs: leftMs, modRevision = 0, leased: isHeld } = present.get(keyText(key)) ?? {};
         if (hasExtras) found.withExtras += 1;
-        if (isDirectory) found.skipped.add("with which Consul marks a directory", key);
-        else if (leased || isHeld) {
+        if (isDirectory) {
+          found.skipped.add("with which Consul marks a directory", key);
+          continue;
+        }
+        if (leased || isHeld) {
           found.leased += 1;
           found.skipped.add("with a lease", key);
+          continue;
         }
-        if (isDirectory || leased || isHeld) continue;
         const isSame = isSameValue(before, value);
         const keepsTtl = ttlMs === undefined ? leftMs === undefined : ttlMs >= (leftMs ?? Infinity);
         if (before !== undefined && !(isSame && keepsTtl)) found.overwritten += 1;
