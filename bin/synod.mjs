@@ -5,18 +5,28 @@ import { createRequire } from "module";
 
 // An `import` of a built-in module would also load all that the module loads only on demand.
 const require = createRequire(import.meta.url);
-const { existsSync } = require("fs");
+const { existsSync, mkdirSync, statSync } = require("fs");
 const { dirname, join } = require("path");
 
 const RANGE = require("../package.json").engines.node;
 const root = dirname(require.resolve("../package.json"));
 
+/** A compile cache is code. So it lies beside the code, and only the owner of that may use it. */
+function useCompileCache() {
+  const directory = join(root, ".cache");
+  try {
+    if (statSync(root).uid !== process.getuid()) return;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    require("module").enableCompileCache(directory);
+  } catch {
+    // A read-only package, or Windows, starts a little slower.
+  }
+}
+
 /** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
 function refreshBundle() {
   const directory = join(root, "tools", "bundle");
   if (!existsSync(directory)) return;
-  // Not in the temporary directory: other users of the machine could put code there.
-  require("module").enableCompileCache(join(root, "node_modules", ".cache", "synod"));
   if (require(join(directory, "sources.cjs")).isFresh()) return;
   // The loaders and agents of this command are not meant for the bundler.
   const env = Object.assign({}, process.env, { NODE_OPTIONS: "--no-warnings" });
@@ -87,6 +97,7 @@ function fail(code, message) {
 // Without a listener, SIGUSR1 opens a debugger.
 process.on("SIGUSR1", () => {});
 if (isSupported(process.version)) {
+  useCompileCache();
   refreshBundle();
   // oxlint-disable-next-line import/no-unassigned-import -- loading it runs the program
   require("../dist/main.js");

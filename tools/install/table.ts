@@ -58,6 +58,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   etcd: { ...ETCD, name: "go.etcd.io/etcd/server/v3" },
   etcdctl: { ...ETCD, name: "go.etcd.io/etcd/etcdctl/v3" },
   etcdutl: { ...ETCD, name: "go.etcd.io/etcd/etcdutl/v3" },
+  // Later releases of etcd's load generator lack --target-leader.
+  benchmark: { from: "go", name: "go.etcd.io/etcd/v3/tools/benchmark", version: "v3.6.8" },
   // The Lua interpreter in which Argo CD runs health checks.
   glua: { from: "go", name: "github.com/yuin/gopher-lua/cmd/glua", version: "v1.1.1" },
   prometheus: { ...PROMETHEUS, name: "github.com/prometheus/prometheus/cmd/prometheus" },
