@@ -31,6 +31,7 @@ const RESULTS_DIRECTORY = join(import.meta.dirname, "results");
 const PLAIN = WORKLOADS.filter(({ secure }) => secure !== true);
 const SECURE = WORKLOADS.filter(({ secure }) => secure === true);
 
+addToolsToPath();
 const NOTHING: Results = {
   ...readSetting(process.argv.slice(2)),
   series: [],

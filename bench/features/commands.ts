@@ -16,6 +16,11 @@ const EXPORT = `synod kv export ${P} > keys.jsonl`;
 const FILES = `synod kv export ${P} --dir files`;
 const CLEAR = `synod kv del --prefix ${P}`;
 const REVISION = `synod kv put mark 1 --json | sed 's/.*"revision":\\([0-9]*\\).*/\\1/' > revision`;
+/** The archiver stores the last writes when it is stopped. */
+const ARCHIVE = `synod backup run archive > log 2>&1 & until grep -qs 'Saved and checked' log; do sleep 0.1; done
+  synod kv import keys.jsonl; kill $!; wait $!`;
+const ARCHIVED = `${EXPORT}; ${CLEAR}; ${ARCHIVE}`;
+const NEW_MEMBER = "--name a --data new --address 127.0.0.1:1";
 
 const MINIMAL = `node ${shellWord(join(import.meta.dirname, "minimal.cjs"))}`;
 
@@ -50,11 +55,24 @@ export const COMMANDS: readonly Feature[] = [
   { id: "kv apply", ...KEYS, synod: { before: `${FILES}; ${CLEAR}`, line: `synod kv apply ${P} files --yes` } },
   { id: "kv history", ...KEYS, synod: { line: `synod kv history ${P}` } },
   {
+    id: "kv list --time",
+    ...KEYS,
+    synod: { before: "sleep 2", line: `synod kv list ${P} --time $(date -u -d '1 second ago' +%FT%T.%3NZ)` },
+  },
+  {
     id: "kv revert",
     ...KEYS,
     synod: { before: `${REVISION}; ${CLEAR}`, line: `synod kv revert ${P} --revision $(cat revision) --yes` },
   },
   { id: "watch --dir", ...KEYS, synod: { line: `synod watch ${P} --dir files -- sh -c 'kill $PPID'` } },
+  {
+    id: "watch --current",
+    ...KEYS,
+    synod: {
+      before: `synod kv put ${P}z last`,
+      line: `synod watch ${P} --current > log & until tail -c 99 log | grep -q last; do sleep 0.2; done; kill $!; wait $!`,
+    },
+  },
   { id: "usage", ...KEYS, synod: { line: `synod usage ${P}` } },
   {
     id: "compact",
@@ -78,8 +96,20 @@ export const COMMANDS: readonly Feature[] = [
     ...KEYS,
     synod: {
       before: "synod backup save saved",
-      line: "synod backup restore saved --name a --data new --address 127.0.0.1:1",
+      line: `synod backup restore saved ${NEW_MEMBER}`,
     },
     etcd: { before: "etcdctl snapshot save saved", line: "etcdutl snapshot restore saved --data-dir new" },
+  },
+  { id: "backup check", ...KEYS, synod: { before: "synod backup save saved", line: "synod backup check saved" } },
+  { id: "kv import, archived", ...KEYS, synod: { before: `${EXPORT}; ${CLEAR}`, line: ARCHIVE } },
+  {
+    id: "backup restore, archive",
+    ...KEYS,
+    synod: { before: ARCHIVED, line: `synod backup restore archive ${NEW_MEMBER}` },
+  },
+  {
+    id: "kv history --archive",
+    ...KEYS,
+    synod: { before: `${ARCHIVED}; synod compact`, line: `synod kv history ${P} --archive archive` },
   },
 ];

@@ -1,4 +1,15 @@
-import { cpSync, globSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chownSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
@@ -107,4 +118,22 @@ it("the bundled simulator replaces the randomness of node:crypto", async () => {
   const program = new Program([process.execPath, "--input-type=module", "--eval", script], {}, ROOT);
   expect(await program.ended).toBe(1);
   expect(program.output).toContain("Likely mistake: apply calls crypto.randomUUID()");
+});
+
+it("a package keeps a compile cache that only its owner can reach, and starts without one too", async () => {
+  const root = scratch.directory();
+  for (const name of ["bin", "dist", "package.json"]) cpSync(join(ROOT, name), join(root, name), { recursive: true });
+  const line = ["env", "-u", "NODE_COMPILE_CACHE", "sh", "-c", 'umask 0; exec "$@"', "sh", process.execPath];
+  const version = () => new Program([...line, join(root, "bin/synod.mjs"), "--version"]).ended;
+  const cache = join(root, ".cache");
+  writeFileSync(cache, "in the way");
+  expect(await version()).toBe(0);
+  rmSync(cache);
+  if (process.getuid?.() === 0) {
+    chownSync(root, 65534, 65534);
+    expect([await version(), existsSync(cache)]).toEqual([0, false]);
+    chownSync(root, 0, 0);
+  }
+  expect(await version()).toBe(0);
+  expect([statSync(cache).mode & 0o777, globSync("*/*", { cwd: cache }).length > 5]).toEqual([0o700, true]);
 });
