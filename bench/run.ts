@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KEY_DIR } from "../src/local/dev-directory.ts";
+import { addToolsToPath } from "../tools/install/path.ts";
 import { runArchiving } from "./archiving.ts";
 import { runBackup } from "./backup.ts";
 import { compareEtcdApi } from "./etcd-api/compare.ts";
