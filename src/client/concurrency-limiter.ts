@@ -12,6 +12,10 @@ export class ConcurrencyLimiter {
     this.#concurrency = concurrency;
   }
 
+  hasWaiting(name: string): boolean {
+    return (this.#queues.get(name)?.waiting.size ?? 0) > 0;
+  }
+
   /** Rejects with `SYNOD_ERR_BUSY` if `limit` tasks are ahead, and with the signal's reason while it waits. */
   async take<T>(name: string, limit: number, signal: AbortSignal, task: () => Promise<T>): Promise<T> {
     const queue = this.#queues.get(name) ?? { running: 0, waiting: new Set() };

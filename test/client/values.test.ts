@@ -1,7 +1,9 @@
+import { setTimeout as delay } from "node:timers/promises";
 import * as fc from "fast-check";
-import { describe, expect, expectTypeOf, it } from "vitest";
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { keyBytes, keyText } from "../../src/client/values/key-text.ts";
+import { UpdatePacer } from "../../src/client/values/update-pacer.ts";
 import { type Client, type Schema, SynodError } from "../../src/index.ts";
 import { start } from "./start.ts";
 
@@ -189,6 +191,37 @@ describe("an update", () => {
     const results = await Promise.all([client, connect(), connect()].flatMap(count));
     expect(new Set(results.map(({ value }) => value)).size).toBe(120);
     expect((await client.get("n"))?.value).toBe("120");
+  });
+
+  describe("after conflicts", () => {
+    /** A client whose next update of "n" would pause for most of a second. */
+    async function contended() {
+      const { client, connect } = await start();
+      const other = connect();
+      let attempts = 0;
+      await client.update("n", async () => {
+        if ((attempts += 1) <= 4) await other.put("n", "other");
+        return delay(400, "first");
+      });
+      return client;
+    }
+
+    it("begins at once if it has a signal, which may leave it little time", async () => {
+      const client = await contended();
+      const pauses = vi.spyOn(UpdatePacer.prototype, "pause");
+      onTestFinished(() => pauses.mockRestore());
+      await client.update("n", () => "second", { signal: new AbortController().signal });
+      expect(pauses.mock.calls.map(([, maxMs]) => maxMs)).toEqual([0]);
+    });
+
+    it("does not pause beyond the client's close", async () => {
+      const client = await contended();
+      const settled = vi.fn();
+      client.update("n", () => "second").then(settled, settled);
+      await client.close();
+      await delay(0);
+      expect(settled).toHaveBeenCalled();
+    });
   });
 
   it("does not write back less than it read", async () => {

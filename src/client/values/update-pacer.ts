@@ -12,6 +12,14 @@ const MAX_MS_PER_CONFLICT = 250;
 interface Pace {
   readonly pauseMs: number;
   readonly endedMs: number;
+  /** The revision of this client's last update. */
+  readonly written: number;
+}
+
+/** The revision of the value that an update replaced, and that of its own write. */
+interface Revisions {
+  readonly read: number;
+  readonly written: number;
 }
 
 /**
@@ -48,16 +56,18 @@ export class UpdatePacer {
   }
 
   /** Notes an update whose first attempt began at `startMs`. */
-  succeeded(key: string, conflicts: number, startMs: number, nowMs: number): void {
+  succeeded(key: string, conflicts: number, startMs: number, nowMs: number, { read, written }: Revisions): void {
     for (const [each, { endedMs }] of this.#paces) {
       if (startMs - endedMs < 2 * MAX_PAUSE_MS) break;
       this.#paces.delete(each);
     }
     const excess = Math.min(MAX_STEPS, conflicts - TOLERATED_CONFLICTS);
-    const scaledMs = (this.#paces.get(key)?.pauseMs ?? 0) * FACTOR ** excess;
+    const last = this.#paces.get(key);
+    // If nobody else wrote the key since this client's last update, the contention is over.
+    const scaledMs = last === undefined || last.written === read ? 0 : last.pauseMs * FACTOR ** excess;
     const leastMs = excess > 0 ? Math.min((nowMs - startMs) / 2, conflicts * MAX_MS_PER_CONFLICT) : 0;
     const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(scaledMs, leastMs));
     this.#paces.delete(key);
-    if (pauseMs >= 1) this.#paces.set(key, { pauseMs, endedMs: nowMs });
+    if (pauseMs >= 1) this.#paces.set(key, { pauseMs, endedMs: nowMs, written });
   }
 }

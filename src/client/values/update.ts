@@ -13,6 +13,8 @@ import { keyText } from "./key-text.ts";
 
 /** The pause after a failed compare-and-swap. It is short, so that a writer that keeps winning cannot starve others. */
 const BACK_OFF = { firstMs: 2, mostMs: 250 };
+/** The same while further updates of this client wait their turn. They use up their time during each pause. */
+const QUEUED_BACK_OFF = { firstMs: 2, mostMs: 30 };
 /** The share of its time that a call may spend on the pause of `UpdatePacer`. */
 const PACED_SHARE = 0.25;
 
@@ -29,6 +31,7 @@ export async function update<V>(
   const { ttlMs, sliding = false } = options;
   const { clock } = raw.calls;
   const [name, wholeKey] = [scope.namespace.name(key), keyText(key)];
+  const queue = `updates of ${JSON.stringify(wholeKey)}`;
   const left = raw.calls.deadline(options);
   const late = new EitherSignal(options.signal);
   let conflicts = 0;
@@ -49,19 +52,23 @@ export async function update<V>(
         const unchanged = { ...left(), guards, prevRevision: record?.modRevision ?? 0 };
         const startsTtl = ttlMs !== undefined && (sliding || put.lease === NO_LEASE);
         const written = await raw.writeKey(startsTtl ? { ...put, lease: NO_LEASE, ttlMs } : put, unchanged);
-        pacer.succeeded(wholeKey, conflicts, startMs, clock.nowMs());
+        const revisions = { read: unchanged.prevRevision, written: written.revision };
+        pacer.succeeded(wholeKey, conflicts, startMs, clock.nowMs(), revisions);
         return { value, ...written };
       } catch (error) {
         if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_PRECONDITION") throw error;
       }
-      await pause(clock, backOffMs(BACK_OFF, (conflicts += 1), clock.random()), late.signal);
+      const backOff = limiter.hasWaiting(queue) ? QUEUED_BACK_OFF : BACK_OFF;
+      await pause(clock, backOffMs(backOff, (conflicts += 1), clock.random()), late.signal);
       late.signal.throwIfAborted();
     }
   };
   try {
-    await pacer.pause(wholeKey, PACED_SHARE * left().timeoutMs, clock, late.signal);
+    // A signal does not tell how much time it leaves, so such a call has none to spare.
+    const spareMs = options.signal === undefined ? PACED_SHARE * left().timeoutMs : 0;
+    await pacer.pause(wholeKey, spareMs, clock, scope.coordination.lifeCycles.closing);
     // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
-    return await limiter.take(`updates of ${JSON.stringify(wholeKey)}`, MAX_CALLS, late.signal, attempts);
+    return await limiter.take(queue, MAX_CALLS, late.signal, attempts);
   } finally {
     cancelTimeout();
     late.end();
