@@ -2,6 +2,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import * as fc from "fast-check";
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { systemClock } from "../../src/base/system/system-clock.ts";
+import * as clock from "../../src/base/time/clock.ts";
 import { keyBytes, keyText } from "../../src/client/values/key-text.ts";
 import { UpdatePacer } from "../../src/client/values/update-pacer.ts";
 import { type Client, type Schema, SynodError } from "../../src/index.ts";
@@ -191,6 +193,20 @@ describe("an update", () => {
     const results = await Promise.all([client, connect(), connect()].flatMap(count));
     expect(new Set(results.map(({ value }) => value)).size).toBe(120);
     expect((await client.get("n"))?.value).toBe("120");
+  });
+
+  it.each([
+    { queued: 0, longestMs: 128 },
+    { queued: 1, longestMs: 30 },
+  ])("backs off for at most $longestMs ms after 7 conflicts, with $queued queued", async ({ queued, longestMs }) => {
+    const { client, connect } = await start();
+    const other = connect();
+    using _ = vi.spyOn(systemClock, "random").mockReturnValue(0);
+    using pauses = vi.spyOn(clock, "pause");
+    let attempts = 0;
+    const losing = client.update("n", async () => ((attempts += 1) <= 7 && (await other.put("n", "other")), "first"));
+    await Promise.all([losing, ...Array.from({ length: queued }, () => client.update("n", () => "second"))]);
+    expect(Math.max(...pauses.mock.calls.map(([, ms]) => ms))).toBe(longestMs);
   });
 
   describe("after conflicts", () => {

@@ -22,7 +22,8 @@ export class LifeCycleTracker {
   readonly #warn: (error: SynodError) => void;
   readonly #clock: Clock;
   readonly #unreleased = new Set<Promise<void>>();
-  readonly #running = new Set<Holder>();
+  /** By name. No set is empty. */
+  readonly #running = new Map<string, Set<Holder>>();
   #delays = 0;
   // The stages of closing a client, in order.
   readonly #closing = new AbortController();
@@ -50,7 +51,7 @@ export class LifeCycleTracker {
   }
 
   isLeading(name: string): boolean {
-    for (const task of this.#running) if (task.name === name && task.isLeading) return true;
+    for (const task of this.#running.get(name) ?? []) if (task.isLeading) return true;
     return false;
   }
 
@@ -73,11 +74,12 @@ export class LifeCycleTracker {
     // Refuse to start a function under a lock once the closing client has stopped waiting for such functions. That
     // happens if a nested lock is acquired just after its outer function has returned.
     this.#drained.signal.throwIfAborted();
-    this.#running.add(task);
+    this.#running.set(task.name, (this.#running.get(task.name) ?? new Set<Holder>()).add(task));
   }
 
   returned(task: Holder): void {
-    this.#running.delete(task);
+    const tasks = this.#running.get(task.name);
+    if (tasks?.delete(task) && tasks.size === 0) this.#running.delete(task.name);
     if (this.closing.aborted) this.#advance();
   }
 
