@@ -5,7 +5,7 @@ const NEW_VALUE = "NEW VALUE";
 
 /** Quotes words for a POSIX shell. */
 export function shellLine(words: readonly string[]): string {
-  return words.map((word) => (/^[\w./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
+  return words.map((word) => (/^[\w./:@,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }
 
 /** The arguments that name a key or prefix. Null if a terminal or the CLI could take it for something else. */

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { roleOf } from "../../src/local/dev/dev-view.ts";
 import { EndlessCluster, writesIn } from "../../src/page/runner/endless-cluster.ts";
 import { SlowMotion } from "../../src/page/live/slow-motion.ts";
-import { NO_STORY, observe, tell } from "../../src/page/live/story.ts";
+import { leaderOf, NO_STORY, observe, tell } from "../../src/page/live/story.ts";
 import { cracksOf } from "../../src/page/pictures/geometry.ts";
 
 /** Returns the sentence after so many pictures. */
@@ -18,14 +18,14 @@ it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])(
     const film = new SlowMotion(EndlessCluster, 1);
     expect(play(film, wait)).toBe("n1 leads. What if it dies?");
     for (let kills = 0; kills < 2; kills++) {
-      const leader = film.story.leader ?? "";
+      const leader = leaderOf(film.nodes)?.name ?? "";
       film.act(leader, "kill");
       expect(play(film, 0)).toBe(`${leader} died. Who takes over?`);
       expect(play(film, 16)).toMatch(
         new RegExp(`^${leader} died, n\\d took over within \\d+\\sms, and nothing was lost`),
       );
     }
-    film.act(film.story.leader ?? "", "kill");
+    film.act(leaderOf(film.nodes)?.name ?? "", "kill");
     const { confirmed } = film.cluster;
     expect(play(film, 20)).toBe("With 2 of 5 members left, the cluster waits.");
     expect(film.cluster.confirmed).toBe(confirmed);
@@ -64,13 +64,24 @@ it("after any kills and restarts, all members catch up and keep only a short his
 
 it("of two members that think they lead, the one with the higher ballot wears the crown", () => {
   const nodes = [1, 2].map((round) => ({ name: `n${round}`, state: "running", role: "leader", round, actions: [] }));
-  expect(tell(observe({ ...NO_STORY, leader: "n1" }, nodes), nodes)[0]).toBe("n1 lost the lead, and n2 took over.");
+  expect(
+    tell(
+      observe(
+        observe(
+          NO_STORY,
+          nodes.map((node) => ({ ...node, role: node.round === 1 ? "leader" : "follower" })),
+        ),
+        nodes,
+      ),
+      nodes,
+    )[0],
+  ).toBe("n1 lost the lead, and n2 took over.");
 });
 
 it("the sentence blames no election while the members are still starting", () => {
   const role = roleOf({ name: "n1", state: "running", pid: 1, url: "", status: null });
   const nodes = [{ name: "n1", state: "running", role, round: 0, actions: [] }];
-  expect(tell({ ...NO_STORY, fallen: { name: "n1", state: "killed" } }, nodes)[0]).toContain("Waiting for the members");
+  expect(tell({ ...NO_STORY, ended: { name: "n1", state: "killed" } }, nodes)[0]).toContain("Waiting for the members");
 });
 
 it("the plate cracks only where its pieces are the sides of a partition", () => {

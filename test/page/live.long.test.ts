@@ -1,19 +1,22 @@
+import { exec } from "node:child_process";
+import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { serveLive } from "../../src/local/dev/live-server.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/local/dev/manager-api.ts";
+import { shellLine } from "../../src/console/commands.ts";
 import { Scratch } from "../harness/program.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, useBrowser } from "./browser.ts";
 import { LIVE_SLIDE, SLIDES } from "./slides.ts";
 import { layoutFaults } from "./layout.ts";
-import { SYNOD } from "../harness/process/separate-members.ts";
+import { SYNOD, synod } from "../harness/process/separate-members.ts";
 
 const scratch = new Scratch();
 afterAll(() => scratch.clean());
 
-async function startCluster(): Promise<LocalCluster> {
-  const cluster = new LocalCluster({ directory: scratch.directory(), nodes: 3, entry: [...SYNOD, "node"] });
+async function startCluster(nodes = 3): Promise<LocalCluster> {
+  const cluster = new LocalCluster({ directory: scratch.directory(), nodes, entry: [...SYNOD, "node"] });
   scratch.onClean(() => cluster.shutdown());
   await cluster.open();
   const close = await serveManager(cluster);
@@ -199,5 +202,86 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
     await cluster.kill("n1");
     await page.getByText("n1 is not responding").waitFor();
     expect(errors).toEqual([]);
+  });
+});
+
+describe.skipIf(!HAS_BROWSER)("the page of five members", () => {
+  const open = useBrowser();
+  let cluster: LocalCluster;
+  beforeAll(async () => void (cluster = await startCluster(5)));
+  const signal = (name: string, sent: NodeJS.Signals) => process.kill(cluster.node(name).pid as number, sent);
+  const ways: Record<string, Record<"lose" | "regain", (name: string) => unknown>> = {
+    killed: { lose: (name) => cluster.kill(name), regain: (name) => cluster.start(name) },
+    stopped: { lose: (name) => cluster.stop(name), regain: (name) => cluster.start(name) },
+    paused: { lose: (name) => cluster.pause(name), regain: (name) => cluster.resume(name) },
+    // The manager does not know of this.
+    hung: { lose: (name) => signal(name, "SIGSTOP"), regain: (name) => signal(name, "SIGCONT") },
+  };
+  const leaderByStatus = async (member: string): Promise<string | null> =>
+    JSON.parse((await synod(["--endpoint", cluster.node(member).url, "status", "--json"])).output).leader;
+  const story = (page: Page) => page.locator(".story b").textContent();
+  const SOON = { timeout: 30_000 };
+
+  it.each(
+    Object.keys(ways).flatMap((way) => [
+      [way, "followers"],
+      [way, "members with the leader"],
+    ]),
+  )("says what `synod status` says when three are %s: %s", async (way, whom) => {
+    const { page } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
+    await nextAcknowledgedWrite(page);
+    const leader = await leaderByStatus("n1");
+    const names = cluster
+      .list()
+      .map(({ name }) => name)
+      .filter((name) => name !== leader);
+    const order = whom === "followers" ? [...names, leader as string] : [leader as string, ...names];
+    const [victims, survivor] = [order.slice(0, 3), order[4] as string];
+    await Promise.all(victims.map((name) => ways[way]?.lose(name)));
+    await expect.poll(() => leaderByStatus(survivor), SOON).toBeNull();
+    await expect.poll(() => story(page), SOON).toBe("With 2 of 5 members left, the cluster waits.");
+    expect(await page.locator(".owl.leader").count()).toBe(0);
+
+    const regainedMs = performance.now();
+    for (const name of victims) await ways[way]?.regain(name);
+    await expect
+      .poll(() => story(page), SOON)
+      .toMatch(/^The majority is back, n\d leads after a pause of .* nothing was lost/);
+    expect(await story(page)).toContain(`${await leaderByStatus(survivor)} leads`);
+
+    await nextAcknowledgedWrite(page);
+    await killLeader(page);
+    await page.getByText(/^n\d died, n\d took over within/).waitFor();
+    const [, time, unit] = /within ([\d.]+)\s(m?s)/.exec((await story(page)) ?? "") ?? [];
+    expect(Number(time) * (unit === "s" ? 1_000 : 1), "the outage is not counted").toBeLessThan(
+      performance.now() - regainedMs,
+    );
+    for (const { name, pid } of cluster.list()) if (pid === null) await cluster.start(name);
+    await page.close();
+  });
+});
+
+describe.skipIf(!HAS_BROWSER)("a cluster whose first member is gone", () => {
+  const open = useBrowser();
+
+  it("takes the page's writes after all members were replaced", async () => {
+    const cluster = await startCluster(1);
+    const { page } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
+    await nextAcknowledgedWrite(page);
+    await cluster.add();
+    await cluster.remove("n1");
+    await nextAcknowledgedWrite(page);
+    await expect.poll(() => page.locator(".story b").textContent()).toMatch(/n2 (leads|took over)/);
+  });
+
+  it("runs the console's commands while that member hangs", async () => {
+    const cluster = await startCluster();
+    const { page } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
+    const viewer = page.waitForResponse("**/console/api/viewer*");
+    await page.getByRole("link", { name: "Console" }).click();
+    const command: string = (await (await viewer).json()).synod;
+    await cluster.pause("n1");
+    const line = `${shellLine(SYNOD)} ${command.slice(command.indexOf("--endpoint"))} kv put a b`;
+    expect((await promisify(exec)(line)).stdout).toMatch(/\d/);
   });
 });

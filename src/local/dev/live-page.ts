@@ -39,7 +39,7 @@ export class LivePage {
   #follower: DevFollower | null = null;
   /** The latest events, for pages that open later. */
   #events: readonly LiveEvent[] = [];
-  #client: SynodClient | null = null;
+  #connected: { readonly endpoints: string; readonly client: SynodClient } | null = null;
 
   constructor(cluster: LiveNodes, options: LivePageOptions) {
     this.#cluster = cluster;
@@ -89,19 +89,25 @@ export class LivePage {
     return entry?.value === value;
   }
 
+  /** The client is replaced when the members change, because its endpoints are fixed. */
   #connect(): SynodClient {
-    if (this.#client === null) {
-      this.#client = new SynodClient({ endpoints: this.#cluster.list().map(({ url }) => url) });
+    const endpoints = this.#cluster
+      .list()
+      .map(({ url }) => url)
+      .join();
+    if (this.#connected?.endpoints !== endpoints) {
+      void this.#connected?.client.close();
+      this.#connected = { endpoints, client: new SynodClient({ endpoints: [endpoints] }) };
       // Silence the client's warnings, because the page itself shows an outage.
-      this.#client.on("warning", () => {});
+      this.#connected.client.on("warning", () => {});
     }
-    return this.#client;
+    return this.#connected.client;
   }
 
   async close(): Promise<void> {
     this.#follower?.close();
     this.#follower = null;
-    await this.#client?.close();
+    await this.#connected?.client.close();
   }
 
   #join(listener: Listener): void {

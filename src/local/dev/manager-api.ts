@@ -34,13 +34,13 @@ export async function serveManager(cluster: LocalCluster): Promise<() => Promise
 }
 
 /**
- * The start of the CLI commands that the console shows. It names a node's endpoint, because the user's shell may be in
- * another directory, or have the endpoint of another cluster.
+ * The start of the CLI commands that the console shows. It names all nodes' endpoints, because the user's shell may be
+ * in another directory, or have the endpoint of another cluster.
  */
 function commandFor(cluster: LocalCluster): string {
-  const [node] = [...cluster.reachable(), ...cluster.list()];
+  const endpoints = cluster.list().map(({ url }) => url);
   const credentials = cluster.credentials === undefined ? "" : `SYNOD_CREDENTIALS=${shellLine([cluster.credentials])} `;
-  return `${credentials}${programAnywhere()} ${shellLine(["--endpoint", node?.url ?? ""])}`;
+  return `${credentials}${programAnywhere()} ${shellLine(["--endpoint", endpoints.join()])}`;
 }
 
 function addRoutes(app: FastifyInstance, cluster: LocalCluster): void {

@@ -3,7 +3,7 @@ import { LOOPBACK } from "../app/share.ts";
 import type { Flight } from "../pictures/scene.ts";
 import { ClusterScreen } from "./cluster-screen.tsx";
 import type { LiveNode, LiveState } from "./live-state.ts";
-import { isRunning, isSilent, lacksMajority, leaderOf, NO_STORY, observe, type Story } from "./story.ts";
+import { isRunning, isSilent, leaderOf, NO_STORY, observe, type Story } from "./story.ts";
 import { useBeat } from "./use-beat.ts";
 import { useVisible } from "./use-visible.ts";
 import { post, useWrites } from "./use-writes.ts";
@@ -35,7 +35,7 @@ export function Live() {
     setRefusal("");
     post(`/nodes/${name}/${action}`).catch((error: Error) => setRefusal(error.message));
   };
-  const shouldWork = isWriting && !lacksMajority(nodes) && story.leader !== null;
+  const shouldWork = isWriting && leaderOf(nodes) !== undefined;
   return (
     <ClusterScreen
       nodes={nodes}

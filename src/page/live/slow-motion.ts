@@ -45,7 +45,7 @@ export class SlowMotion {
       cluster.step();
       this.story = observe(this.story, this.nodes);
       if (cluster.confirmed > before && needsProof(this.story)) {
-        const isComplete = cluster.hasAllWrites(Number(this.story.leader?.slice(1)));
+        const isComplete = cluster.hasAllWrites(Number(this.story.latest?.name.slice(1)));
         const proof = { gapMs: cluster.gapMs, isSimulated: true, checked: cluster.confirmed, isComplete };
         this.story = { ...this.story, proof };
       }

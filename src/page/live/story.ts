@@ -11,14 +11,21 @@ export interface Proof {
   readonly isComplete: boolean | null;
 }
 
-/** The latest change of leader. */
+/** Why a leadership ended: the majority was lost, or its leader fell and was then in this state. */
+type Cause = "outage" | Pick<LiveNode, "name" | "state">;
+
+/** The past, which statuses do not show. Who leads now is never taken from here. */
 export interface Story {
-  readonly leader: string | null;
-  readonly fallen: Pick<LiveNode, "name" | "state"> | null;
+  /** The latest leadership that the page has seen. `term` counts them. */
+  readonly latest: Pick<LiveNode, "name" | "round"> | null;
+  readonly term: number;
+  /** Why the leadership before it ended, and why this one did, if it has. */
+  readonly before: Cause | null;
+  readonly ended: Cause | null;
   readonly proof: Proof | null;
 }
 
-export const NO_STORY: Story = { leader: null, fallen: null, proof: null };
+export const NO_STORY: Story = { latest: null, term: 0, before: null, ended: null, proof: null };
 
 export function isRunning({ state }: Pick<LiveNode, "state">): boolean {
   return state === "running";
@@ -30,48 +37,76 @@ export function isSilent({ role }: LiveNode): boolean {
 }
 
 /** The running leader with the highest round. A deposed leader may still claim to lead. */
-export function leaderOf(nodes: readonly LiveNode[]): LiveNode | undefined {
+function claimantOf(nodes: readonly LiveNode[]): LiveNode | undefined {
   return nodes.filter((node) => isRunning(node) && node.role === "leader").sort((a, b) => b.round - a.round)[0];
 }
 
+export function leaderOf(nodes: readonly LiveNode[]): LiveNode | undefined {
+  return lacksMajority(nodes) ? undefined : claimantOf(nodes);
+}
+
+/** A silent member counts while somebody leads, because it may only be out of this page's reach. */
+function activeVoters(nodes: readonly LiveNode[]): LiveNode[] {
+  const isLed = claimantOf(nodes) !== undefined;
+  return votersOf(nodes).filter((node) => isRunning(node) && (isLed || !isSilent(node)));
+}
+
+function votersOf(nodes: readonly LiveNode[]): LiveNode[] {
+  return nodes.filter(({ role }) => role !== "learner");
+}
+
 export function lacksMajority(nodes: readonly LiveNode[]): boolean {
-  const voters = nodes.filter(({ role }) => role !== "learner");
-  return voters.length > 0 && voters.filter(isRunning).length * 2 <= voters.length;
+  return nodes.length > 0 && activeVoters(nodes).length * 2 <= votersOf(nodes).length;
 }
 
-/** Updates the record of the latest leader change. Returns the same object if the leader is unchanged. */
+/** Notes when a leadership begins or ends. Returns the same object otherwise. */
 export function observe(story: Story, nodes: readonly LiveNode[]): Story {
-  const leader = leaderOf(nodes)?.name ?? null;
-  if (leader === story.leader) return story;
-  if (story.leader === null) return { ...story, leader };
-  const state = nodes.find(({ name }) => name === story.leader)?.state ?? "stopped";
-  // Keep the old leader if it still runs and nobody else leads: it may just be slow to report its status.
-  if (leader === null && isRunning({ state })) return story;
-  return { leader, fallen: { name: story.leader, state }, proof: null };
+  const [leader, { latest }] = [leaderOf(nodes), story];
+  const ended = latest === null ? null : causeOf(latest.name, story.ended, nodes);
+  if (leader === undefined) return ended === story.ended ? story : { ...story, ended };
+  const isSame = leader.name === latest?.name;
+  if (isSame && leader.round === latest.round && ended !== "outage")
+    return ended === null ? story : { ...story, ended: null };
+  const before = ended ?? (latest === null || isSame ? null : { name: latest.name, state: "running" });
+  return { latest: { name: leader.name, round: leader.round }, term: story.term + 1, before, ended: null, proof: null };
 }
 
-export function needsProof({ leader, fallen, proof }: Story): boolean {
-  return leader !== null && fallen !== null && proof === null;
+/** Why the leadership of `name` has ended. The first cause stays, unless an outage follows. */
+function causeOf(name: string, known: Cause | null, nodes: readonly LiveNode[]): Cause | null {
+  if (lacksMajority(nodes)) return "outage";
+  const node = nodes.find((each) => each.name === name);
+  const state = node === undefined ? "stopped" : isSilent(node) ? "paused" : node.state;
+  return known ?? (isRunning({ state }) ? null : { name, state });
+}
+
+export function needsProof({ before, ended, proof }: Story): boolean {
+  return before !== null && ended === null && proof === null;
 }
 
 const FALLS: Readonly<Record<string, string>> = { running: "lost the lead", paused: "froze", stopped: "stopped" };
 
+const fallOf = ({ name, state }: Exclude<Cause, "outage">): string => `${name} ${FALLS[state] ?? "died"}`;
+
 /** A headline about the cluster's state, and a line of detail. Both claim only what the page has measured. */
-export function tell({ leader, fallen, proof }: Story, nodes: readonly LiveNode[]): [sentence: string, detail: string] {
+export function tell(story: Story, nodes: readonly LiveNode[]): [sentence: string, detail: string] {
+  const [leader, { before, ended, proof }] = [leaderOf(nodes)?.name, story];
+  if (nodes.length > 0 && nodes.every(isSilent)) return ["Waiting for the members to answer…", ""];
   if (lacksMajority(nodes))
     return [
-      `With ${nodes.filter(isRunning).length} of ${nodes.length} members left, the cluster waits.`,
+      `With ${activeVoters(nodes).length} of ${votersOf(nodes).length} members left, the cluster waits.`,
       "Each write needs more than half of them. Waiting is better than being wrong.",
     ];
-  if (leader === null && nodes.some(isSilent)) return ["Waiting for the members to answer…", ""];
-  if (fallen === null) return [leader === null ? "Looking for the leader…" : `${leader} leads. What if it dies?`, ""];
-  const fall = `${fallen.name} ${FALLS[fallen.state] ?? "died"}`;
-  if (leader === null) return [`${fall}. Who takes over?`, ""];
-  const rise = leader === fallen.name ? "it came back" : `${leader} took over`;
+  if (leader === undefined)
+    return [ended === null || ended === "outage" ? "Looking for the leader…" : `${fallOf(ended)}. Who takes over?`, ""];
+  if (before === null) return [`${leader} leads. What if it dies?`, ""];
+  const fall = before === "outage" ? "The majority is back" : fallOf(before);
+  const rise =
+    before === "outage" ? `${leader} leads` : leader === before.name ? "it came back" : `${leader} took over`;
   if (proof === null) return [`${fall}, and ${rise}.`, ""];
   const { gapMs, checked, isComplete, isSimulated } = proof;
   const evidence = `The page read its last ${checked} writes back.${isSimulated ? " The time is simulated." : ""}`;
-  const after = `${rise} within ${gapMs < 1_000 ? `${Math.ceil(gapMs)}\u00a0ms` : `${Math.ceil(gapMs / 100) / 10}\u00a0s`}`;
+  const time = gapMs < 1_000 ? `${Math.ceil(gapMs)}\u00a0ms` : `${Math.ceil(gapMs / 100) / 10}\u00a0s`;
+  const after = before === "outage" ? `${rise} after a pause of ${time}` : `${rise} within ${time}`;
   if (isComplete === null) return [`${fall}, and ${after}.`, "The page could not read its writes back."];
   return isComplete
     ? [`${fall}, ${after}, and nothing was lost.`, evidence]

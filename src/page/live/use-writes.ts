@@ -14,6 +14,11 @@ export async function post<Answer>(path: string, body: object = {}): Promise<Ans
   return answer;
 }
 
+interface Proven {
+  readonly term: number;
+  readonly proof: Proof;
+}
+
 interface Writes {
   readonly count: number;
   /** Why the latest write failed; empty if it succeeded. */
@@ -26,7 +31,7 @@ interface Writes {
 export function useWrites(isOn: boolean, story: Story): Writes {
   const [count, setCount] = useState(0);
   const [failure, setFailure] = useState("");
-  const [proven, setProven] = useState<{ story: Story; proof: Proof } | null>(null);
+  const [proven, setProven] = useState<Proven | null>(null);
   const latest = useRef(story);
   latest.current = story;
   const isVisible = useVisible();
@@ -49,28 +54,34 @@ export function useWrites(isOn: boolean, story: Story): Writes {
     }, EVERY_MS);
     return () => clearInterval(timer);
   }, [isOn, isVisible]);
-  return { count, failure, proof: proven?.story === story ? proven.proof : null };
+  return { count, failure, proof: proven?.term === story.term ? proven.proof : null };
 }
 
-function writer(storyNow: () => Story, onProof: (proven: { story: Story; proof: Proof }) => void): () => Promise<void> {
-  let receipts: Receipt[] = [];
-  /** When recent writes were acknowledged, for measuring the longest pause during a leader change. */
-  let times: number[] = [];
-  let handled: Story["fallen"] = null;
+function writer(storyNow: () => Story, onProof: (proven: Proven) => void): () => Promise<void> {
+  /** The latest acknowledged writes. One that spans a change of leader has no term. */
+  let writes: { readonly receipt: Receipt; readonly atMs: number; readonly term: number | null }[] = [];
+  let provenTerm = 0;
   return async () => {
+    const { term } = storyNow();
+    const receipt = await post<Receipt>("/live/writes");
     const story = storyNow();
-    receipts = [...receipts, await post<Receipt>("/live/writes")].slice(-MAX_RECEIPTS);
-    times = [...times, performance.now()].slice(-MAX_RECEIPTS);
-    // Do not measure a leader failure that happened before the page's first write.
-    if (receipts.length === 1) handled = storyNow().fallen;
-    if (times.length === 1 || story.fallen === handled || !needsProof(story)) return;
-    handled = story.fallen;
+    writes = [...writes, { receipt, atMs: performance.now(), term: story.term === term ? term : null }].slice(
+      -MAX_RECEIPTS,
+    );
+    // Measure from a write under the previous leader, so that the pause of an earlier change does not count. An outage
+    // also covers leaders that fell before they took a write.
+    const lastServed = writes.findLast((write) => write.term !== null && write.term < term)?.term;
+    const from = writes.findIndex((write) => write.term === (story.before === "outage" ? lastServed : term - 1));
+    if (story.term !== term || term === provenTerm || from === -1 || !needsProof(story)) return;
+    provenTerm = term;
+    const times = writes.slice(from).map(({ atMs }) => atMs);
     const gapMs = Math.max(...times.map((time, index) => time - (times[index - 1] ?? time)));
-    // Reset the write times, unless the leader has changed again: they are then needed to measure that pause too.
-    if (storyNow() === story) times = times.slice(-1);
-    const checked = receipts.length;
+    const receipts = writes.map((write) => write.receipt);
     void post<{ isComplete: boolean }>("/live/checks", receipts)
       .catch(() => ({ isComplete: null }))
-      .then(({ isComplete }) => storyNow() === story && onProof({ story, proof: { gapMs, checked, isComplete } }));
+      .then(
+        ({ isComplete }) =>
+          storyNow().term === term && onProof({ term, proof: { gapMs, checked: receipts.length, isComplete } }),
+      );
   };
 }
