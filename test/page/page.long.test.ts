@@ -297,6 +297,50 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     expect(await page.locator(".script pre").textContent()).toMatch(/3,4\ncampaign 1\n$/);
   });
 
+  it("a double click on Hint shows only the hint", async () => {
+    const { page } = await open(linkTo("missions/3-pull-the-plug"), LAPTOP);
+    await page.getByRole("button", { name: "Hint" }).dblclick();
+    expect(await page.locator(".advice, .won").allTextContents()).toEqual([expect.stringContaining("Drop the letter")]);
+  });
+
+  it("Undo takes back a move inside a mission's setup", async () => {
+    const { page } = await open(linkTo("missions/6-a-letter-from-the-past"), LAPTOP);
+    const start = await page.locator(".script pre").textContent();
+    await page.getByRole("slider").press("Home");
+    await click(page, "Member 2", "Try to lead", "Undo");
+    expect(await page.locator(".script pre").textContent()).toBe(start);
+  });
+
+  it("a number and Enter make that member's first move, also after another move", async () => {
+    const { page } = await open(linkTo("missions/1-half-and-half"), LAPTOP);
+    for (const key of ["1", "Enter", "3", "Enter"]) await page.keyboard.press(key);
+    expect(await page.locator(".script pre").textContent()).toMatch(/campaign 1\ncampaign 3\n$/);
+  });
+
+  it("a link that was cut off says so", async () => {
+    const { page } = await open(linkToScript("1-half-and-half", "cluster 4\ncampaign 1\nrun\n").slice(0, -6), PHONE);
+    expect(await page.getByRole("alert").textContent()).toContain("cut off");
+    expect(await layoutFaults(page)).toEqual([]);
+  });
+
+  it("a phone shows the right answer after a wrong one, in every lesson", async () => {
+    const { page } = await open(linkTo("learn"), { width: 375, height: 667 });
+    const hidden: string[] = [];
+    for (const [name, text] of scriptsIn("docs/lessons")) {
+      for (const [index, part] of lessonOf(record(text)).parts.entries()) {
+        if (part.type !== "question") continue;
+        const wrong = part.choices.findIndex(({ isRight }) => !isRight);
+        const answers = Array.from({ length: index + 1 }, (_, at) => `a=${at}.${at === index ? wrong : -1}`);
+        await page.goto(linkTo(`lessons/${name}?${answers.join("&")}&at=${part.answeredIn - 1}`));
+        await page.getByText("Let's see. Press Step.").waitFor();
+        await page.keyboard.press("ArrowRight");
+        for (const edge of ["top", "bottom"] as const)
+          if (!(await isInView(page, ".question:not(.past) .right", edge))) hidden.push(`${name}: ${part.text}`);
+      }
+    }
+    expect(hidden).toEqual([]);
+  });
+
   it("a finger reaches every letter on a full plate", async () => {
     const { page } = await open(
       linkToScript("1-half-and-half", "cluster 4\ncampaign 1,2,3\ncampaign 4\n"),

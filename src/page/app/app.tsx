@@ -40,6 +40,7 @@ interface Props {
 export function App(props: Props) {
   const { place, member, consoleLink, html } = props;
   const current = useRef(place);
+  const hasScript = place.path === "play" || entryAt(props.library, place.path) !== undefined;
   const onMove: OnMove = (position, isFinished) => {
     current.current = { ...position, path: place.path };
     void remember(current.current);
@@ -69,6 +70,11 @@ export function App(props: Props) {
         </nav>
         <ShareButton html={html} place={() => current.current} />
       </header>
+      {place.isDamaged === true && hasScript && (
+        <p role="alert">
+          <b>This link is cut off or damaged, so its moves are missing. Ask for it again.</b>
+        </p>
+      )}
       <Screen {...props} onMove={onMove} />
     </>
   );

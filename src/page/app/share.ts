@@ -10,6 +10,8 @@ export interface Place {
   readonly answers: readonly (readonly [part: number, choice: number])[];
   /** The index of the frame to show; null for the screen's default. */
   readonly at: number | null;
+  /** Whether the link had a script that cannot be read, as when a chat program has cut it off. */
+  readonly isDamaged?: boolean;
 }
 
 /** The longest URL fragment that Share puts in a link. Some programs truncate longer ones, so it then saves a file. */
@@ -37,6 +39,7 @@ export async function fromHash(hash: string): Promise<Place> {
   const script = packed === null ? null : await inflate(packed).catch(() => null);
   return {
     path,
+    isDamaged: packed !== null && script === null,
     // Strip the script's comments. The page shows them as explanations, so a crafted link could fake those.
     script: script?.replaceAll(/^#.*/gm, "") ?? null,
     answers: parts.getAll("a").flatMap((answer) => {

@@ -5,6 +5,7 @@ import { movesIn } from "../runner/moves.ts";
 import { missionOf } from "../words/mission.ts";
 import { GameScreen } from "./game-screen.tsx";
 import type { OnMove } from "./script-screen.tsx";
+import { ignoreSecondClick } from "../app/double-click.ts";
 import type { Place } from "../app/share.ts";
 import { END } from "./use-time.ts";
 
@@ -29,8 +30,10 @@ export function MissionScreen({ text, place = null, runner, loadWithout, onMove,
   const [advice, setAdvice] = useState<string | null>(null);
   const [broken, setBroken] = useState<Runner | null>(null);
   useLayoutEffect(() => void loadWithout(mission.withoutRule).then(setBroken), []);
-  const moves = movesIn(script);
-  const hasMoved = moves.length > movesIn(mission.start).length;
+  const hasMoved = script !== mission.start;
+  const withoutLastMove = `${movesIn(script).slice(0, -1).join("\n")}\n`;
+  // A move inside the setup cuts off the rest of the setup, so undoing it brings that back.
+  const undone = mission.start.startsWith(withoutLastMove) ? mission.start : withoutLastMove;
   const play = (changed: string): void => {
     setScript(changed);
     setAdvice(null);
@@ -59,15 +62,15 @@ export function MissionScreen({ text, place = null, runner, loadWithout, onMove,
     };
     return (
       <>
-        <button type="button" disabled={!hasMoved} onClick={() => jump(`${moves.slice(0, -1).join("\n")}\n`)}>
+        <button type="button" disabled={!hasMoved} onClick={() => jump(undone)}>
           Undo
         </button>
         {(hasWon && end) || (
-          <button type="button" disabled={hasWon} onClick={help}>
+          <button type="button" disabled={hasWon} onClickCapture={ignoreSecondClick} onClick={help}>
             {hasHint ? "Show me" : "Hint"}
           </button>
         )}
-        <button type="button" disabled={script === mission.start} onClick={() => jump(mission.start)}>
+        <button type="button" disabled={!hasMoved} onClick={() => jump(mission.start)}>
           Start again
         </button>
       </>

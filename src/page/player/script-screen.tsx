@@ -13,7 +13,7 @@ import { Stage } from "./stage.tsx";
 import { useTime } from "./use-time.ts";
 
 /** The elements that can receive the focus, in order of preference. */
-const FOCUS_TARGETS = [".failure", ".question.open", ".moves button", ".main:not(:disabled)"];
+const FOCUS_TARGETS = [".failure", ".question.open", ".moves .row button", ".main:not(:disabled)"];
 
 /** Called whenever the reader moves to another step. `isFinished` means that the lesson is over, or the mission won. */
 export type OnMove = (position: Omit<Place, "path">, isFinished: boolean) => void;
@@ -138,6 +138,8 @@ function useNewTextInView(main: RefObject<HTMLElement | null>): void {
     scrollTo(0, 0);
     // Scroll new text into view, except when the lesson opens: the page's header should be visible then.
     if (known.current !== null) main.current?.querySelector(".words")?.scrollIntoView({ block: "nearest" });
+    // If not all of the text fits, the right answer matters most.
+    main.current?.querySelector(".question:not(.past) .right")?.scrollIntoView({ block: "nearest" });
     known.current = text;
   });
 }

@@ -109,10 +109,14 @@ const TURNING_POINTS: readonly PaxosEvent["type"][] = ["campaignStarted", "elect
 
 /**
  * The messages to draw when several frames are shown as one step: the last message in each direction. Messages of all
- * but the last command are left out, because the picture shows the cluster as that command left it.
+ * but the last command are left out, because the picture shows the cluster as that command left it. So are lost
+ * heartbeats, which a reader would take for the request that the step is about.
  */
 function trafficOf(frames: readonly Frame[]): Frame["traffic"] {
-  const all = frames.filter(({ command }) => command === frames.at(-1)?.command).flatMap(({ traffic }) => traffic);
+  const all = frames
+    .filter(({ command }) => command === frames.at(-1)?.command)
+    .flatMap(({ traffic }) => traffic)
+    .filter(({ envelope, fate }) => fate === "delivered" || !isHeartbeat(envelope.payload));
   return [...new Map(all.map((each) => [`${each.envelope.from}>${each.envelope.to}`, each])).values()];
 }
 

@@ -25,7 +25,7 @@ const LOST = {
   cut: "The message is lost because the network is cut.",
 } as const;
 
-/** One sentence that says why the receiver of a message did what it did. */
+/** One sentence that says why the receiver of a message did what it did. It also holds with a mission's rule off. */
 export function why(reaction: Reaction): string {
   const { envelope, fate } = reaction;
   if (fate === "down") return `The message is lost because member ${envelope.to} is down.`;
@@ -146,7 +146,9 @@ function ofPromise(reaction: Reaction, ballot: string): string {
     const first = reaction.answers.find(({ payload }) => payload.type === "accept")?.payload;
     const names = first?.type === "accept" ? requestsIn(first.values) : [];
     const kept = names.length === 0 ? "" : ` It keeps ${listOf(names, "the reported requests")} in the log.`;
-    return `Member ${to} has a majority of promises for ${promised}, so it leads.${kept}`;
+    return promised === ballot
+      ? `Member ${to} has a majority of promises for ${promised}, so it leads.${kept}`
+      : `Member ${to} counts this promise for ${ballot} as one for ${promised}, so it leads.${kept}`;
   }
   if (hasEvent(reaction, "promiseReceived")) return `Member ${to} has a promise from ${from}, but no majority yet.`;
   if (promised !== ballot)
@@ -188,12 +190,12 @@ function ofAccepted(reaction: Reaction, { ballot, from, through }: Extract<Messa
   const name = ballotName(ballot);
   if (after.chosenThrough > before.chosenThrough) {
     const slots = range(before.chosenThrough + 1, after.chosenThrough);
-    return `Member ${envelope.to} now knows that a majority has ${slots} on disk.`;
+    return `Member ${envelope.to} has heard that a majority accepted ${slots}.`;
   }
   if (after.promised !== name || after.role !== "leader") return `Member ${envelope.to} no longer leads in ${name}.`;
   return through <= after.chosenThrough
     ? `Member ${envelope.to} already knows that ${range(from, through)} ${from === through ? "is" : "are"} chosen.`
-    : `Member ${envelope.to} notes that ${envelope.from} has it on disk. That is not a majority yet.`;
+    : `Member ${envelope.to} notes that ${envelope.from} has accepted it. That is not a majority yet.`;
 }
 
 function ofHeartbeat(reaction: Reaction, ballot: string): string {
