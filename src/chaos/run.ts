@@ -214,19 +214,21 @@ export class Run {
     this.#weakness = null;
     const [atMs, open] = [nowMs(), this.#measureOpenFaults()];
     for (const fault of open) fault.recoveredAtMs = atMs;
+    const pauses = open.map(({ pauseMs }) => formatMs(pauseMs)).join(", then ");
     if (open[0] !== undefined)
-      this.#say(`full strength after ${formatMs(atMs - open[0].atMs)}; writes paused for ${formatMs(open[0].pauseMs)}`);
+      this.#say(`full strength after ${formatMs(atMs - open[0].atMs)}; writes paused for ${pauses}`);
     return strength;
   }
 
+  /** A fault's pause ends where the next fault begins, so that no fault is charged with the pause of a later one. */
   #measureOpenFaults(): readonly FaultRecord[] {
     const open = this.#faults.filter(({ recoveredAtMs }) => recoveredAtMs === null);
-    for (const fault of open) fault.pauseMs = this.#longestPauseMs(fault.atMs);
+    for (const [at, fault] of open.entries()) fault.pauseMs = this.#longestPauseMs(fault.atMs, open[at + 1]?.atMs);
     return open;
   }
 
-  #longestPauseMs(sinceMs: number): number {
-    return Math.round(longestGap(this.#parts.load.acknowledgedNs, nsOf(sinceMs), nsOf(nowMs())).lengthMs);
+  #longestPauseMs(sinceMs: number, untilMs = nowMs()): number {
+    return Math.round(longestGap(this.#parts.load.acknowledgedNs, nsOf(sinceMs), nsOf(untilMs)).lengthMs);
   }
 
   get #lastWriteMs(): number {

@@ -1,5 +1,6 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Result } from "../../src/chaos/result.ts";
@@ -110,6 +111,23 @@ describe("synod chaos on a sound cluster", () => {
     expect(await program.ended, program.output).toBe(0);
     expect(resultOf(program).faults).toMatchObject([{ members: ["n1"] }]);
     expect(nodes().slice(1)).toEqual(others);
+  });
+
+  it("gives each of two overlapping faults its own pause", async () => {
+    const program = await chaos("--watch", "--json");
+    await program.says(/watching/);
+    await run("dev", "kill", "n1");
+    await program.says(/fault 1/);
+    await run("dev", "kill", "n2");
+    await program.says(/fault 2/);
+    await delay(4_000);
+    for (const name of ["n1", "n2"]) await run("dev", "start", name);
+    await program.says(/full strength after/);
+    program.child.kill("SIGINT");
+    expect(await program.ended, program.output).toBe(0);
+    const [first, second] = resultOf(program).faults;
+    expect(second?.pauseMs).toBeGreaterThan(3_000);
+    expect(first?.pauseMs).toBeLessThan(second?.pauseMs ?? 0);
   });
 
   it("does not pass without a fault, and says when it has stood still itself", async () => {
