@@ -113,8 +113,8 @@ export class Lock {
   }
 
   /** Asks the cluster whether the key is still there. Never rejects. */
-  async check(options: Pick<CallOptions, "timeoutMs"> = {}): Promise<void> {
-    if ((await this.#place.contender.seenAt(this.lost, options).catch(() => {})) === null) this.#gone();
+  async check({ signal = this.lost, ...options }: CallOptions = {}): Promise<void> {
+    if ((await this.#place.contender.seenAt(signal, options).catch(() => {})) === null) this.#gone();
   }
 
   /** Like `check` and then `confirm`, but waits while the cluster denies access, because the key may be gone. */

@@ -1,3 +1,4 @@
+import { atMost } from "../../base/time/clock.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { endOfWork, type Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
@@ -25,8 +26,11 @@ export interface LockedTaskOptions extends AcquireOptions {
 
 /** The time until the first warning of a function that outlives its lock, or of a possible deadlock. */
 const WARN_AFTER_MS = 2_000;
-/** The timeout of the read that checks the lock after its function has failed. A healthy cluster answers in time. */
-const PROBE_MS = 2_000;
+/**
+ * How long to wait for the read that checks the lock after its function has failed. A healthy cluster answers in time.
+ * A stall of this process uses up only one step, so it is not taken for an outage that excuses the function's error.
+ */
+const PROBE = { steps: 8, stepMs: 250 };
 /**
  * A locked function's failure is blamed on a cluster outage only if it follows within this time. The limit is needed
  * because a leader's function can run for months.
@@ -104,9 +108,20 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     if (this.#isStop(thrown)) this.interruption ??= "stop";
     // Ask the cluster, because a fenced write can be refused before the client learns that the lock is lost, and
     // because only a call detects a silent cluster.
-    if (this.interruption === null) await lock.check({ timeoutMs: PROBE_MS });
+    if (this.interruption === null) await this.#probe(lock);
     await lock.confirm().catch(() => {});
     if (this.hadTrouble) this.interruption ??= "trouble";
+  }
+
+  async #probe(lock: Lock): Promise<void> {
+    const { calls } = this.#scope.raw;
+    const over = new EitherSignal(lock.lost);
+    const check = lock.check({ timeoutMs: RECENT_MS, signal: over.signal }).then(() => over.abort());
+    for (let step = 0; step < PROBE.steps && !over.signal.aborted; step++)
+      await atMost(calls.clock, PROBE.stepMs, check);
+    if (!over.signal.aborted) calls.troubleMs = calls.clock.nowMs();
+    over.abort();
+    over.end();
   }
 
   /** Whether the error, or one of its causes, only says that the function was asked to stop. */
@@ -125,8 +140,9 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
    * Checks the lock after a refused fenced write, because the refusal can arrive before the client learns of the loss.
    */
   async checkAfterRefusal(thrown?: unknown): Promise<void> {
-    if (this.#scope.raw.fencedOutMs >= this.#startMs || hasCause(thrown, ({ code }) => code === "SYNOD_ERR_LOCK_LOST"))
-      await this.#lock?.check({ timeoutMs: PROBE_MS });
+    const wasRefused =
+      this.#scope.raw.fencedOutMs >= this.#startMs || hasCause(thrown, ({ code }) => code === "SYNOD_ERR_LOCK_LOST");
+    if (wasRefused && this.#lock !== null) await this.#probe(this.#lock);
   }
 
   async blocksOthers(): Promise<boolean> {

@@ -218,3 +218,14 @@ it.each(EVENTS)("every call does what the guide says, at every stage: %s", async
     cases.map(({ name, stage }) => `${name}, ${stage}: ${promised(CALLS[name]?.[0] ?? name, stage, event)}`),
   );
 });
+
+it("a stall of the process is no outage that would excuse a function's own error", async () => {
+  await using world = await new World().start();
+  let runs = 0;
+  const leading = world.client.whileLeading("a", () => {
+    if (++runs > 1) return;
+    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_100));
+    throw new Error("a bug");
+  });
+  await expect(leading).rejects.toThrow("a bug");
+});
