@@ -24,8 +24,6 @@ import { shellWord } from "../../base/text/printable.ts";
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start those of its members that are down. If most of them have lost their data, use synod recover.";
-const NEEDS_RESERVATION =
-  "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.";
 const LOST_DATA =
   "This member has lost its data, and replaces its old self. Check that its directory survives restarts.";
 
@@ -45,13 +43,29 @@ export interface PeerCalls extends JoinCalls {
 const LATE_MS = 100;
 const MAX_LISTENS = 4;
 
+/** The parts of messages that name commands and flags. A plugin that sets `onlyBootstraps` or a token has its own. */
+export interface JoinWording {
+  /** How a new member gets into an existing cluster. */
+  readonly join: string;
+  /** How a member that has lost its data gets back in. */
+  readonly rejoin: string;
+  readonly token: string;
+}
+
+const PLAIN_WORDING: JoinWording = {
+  join: "To join a cluster, it must be added to it first.",
+  rejoin: "To rejoin instead, remove this member and add it again.",
+  token: "their cluster token",
+};
+
 export interface JoinerParts extends Pace {
   readonly self: MemberInfo;
   /** The members listed in `--peers`, sorted by name. The first of them creates the bootstrap record. */
   readonly peers: readonly Peer[];
   readonly existing: boolean;
-  /** Use `peers` only to bootstrap. To join an existing cluster, the member then needs `etcdctl member add`. */
+  /** Use `peers` only to bootstrap. To join an existing cluster, the member must then be added by hand. */
   readonly onlyBootstraps?: boolean;
+  readonly wording?: JoinWording | undefined;
   readonly tokenHash?: string;
   readonly hasKey: boolean;
   /** How long a member without data waits before it bootstraps, so that members of an existing cluster can dial it. */
@@ -102,7 +116,7 @@ export class Joiner {
    * The members of an existing cluster that dialed this member while it had no data, by address. Kept until a restart.
    */
   readonly #callers = new Map<string, Call>();
-  /** The id of a cluster whose dials are ignored, because a new `--initial-cluster-token` asks to start over. */
+  /** The id of a cluster whose dials are ignored, because a new cluster token asks to start over. */
   #abandoned: string | null = null;
   readonly #rounds = new Rounds();
   #listening: Promise<void> | null = null;
@@ -213,7 +227,7 @@ export class Joiner {
 
   /** Takes at most one step. Returns why the member waits, or null after a step. */
   async #round(): Promise<string | null> {
-    const { self, existing, onlyBootstraps = false } = this.#parts;
+    const { self, existing, onlyBootstraps = false, wording = PLAIN_WORDING } = this.#parts;
     this.#done = onlyBootstraps && this.#parts.record() !== null;
     if (this.#done) return null;
     const found = await survey(this.#known(), (address) => this.#ask(address));
@@ -230,13 +244,13 @@ export class Joiner {
     const wasAdded = bringer?.report.configuration?.voters.some(({ name }) => name === self.name) === true;
     if (empty && bringer !== undefined && !wasAdded)
       return `${bringer.name} has a restored state, and has yet to add this member. See its status.`;
-    if (onlyBootstraps && (existing || holders.length > 0)) return NEEDS_RESERVATION;
+    if (onlyBootstraps && (existing || holders.length > 0)) return wording.join;
     return empty && holders.length === 0 ? this.#bootstrap(found) : this.#replace(holders, found.missing);
   }
 
   async #bootstrap(found: Survey): Promise<string | null> {
-    const { self, peers } = this.#parts;
-    const reasons = obstacles(peers, found);
+    const { self, peers, wording = PLAIN_WORDING } = this.#parts;
+    const reasons = obstacles(peers, found, wording.token);
     // Never bootstrap after a member of an existing cluster has dialed. `obstacles` checks that too, but misses a dial
     // that came after the statuses were collected.
     if (this.wasCalled) return [...reasons, this.#wayBack()].join(" ");
@@ -253,9 +267,8 @@ export class Joiner {
   }
 
   #wayBack(): string {
-    const { self, onlyBootstraps, hasKey } = this.#parts;
-    if (onlyBootstraps === true)
-      return "To rejoin instead, run `etcdctl member remove` and `etcdctl member add` for this member.";
+    const { self, onlyBootstraps, hasKey, wording = PLAIN_WORDING } = this.#parts;
+    if (onlyBootstraps === true) return wording.rejoin;
     return hasKey
       ? "It rejoins if that cluster answers."
       : `To rejoin instead, run: synod member replace ${self.name} ${shellWord(self.address)}`;

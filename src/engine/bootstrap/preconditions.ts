@@ -65,9 +65,9 @@ export function includesQuorum(some: readonly { id: string }[], voters: readonly
 }
 
 /**
- * The id of the cluster to which `holders` belong, if it was bootstrapped with another `--initial-cluster-token` than
- * this member has. A new token is how etcd's users ask to start over. Only initial members count, because members that
- * joined later can have any token.
+ * The id of the cluster to which `holders` belong, if it was bootstrapped with another cluster token than this member
+ * has. A new token asks to start over. Only initial members count, because members that joined later can have any
+ * token.
  */
 export function abandonedCluster(tokenHash: string | undefined, holders: readonly Answer[]): string | null {
   const hasOldToken = ({ report: { id, bootstrap } }: Answer): boolean =>
@@ -77,7 +77,7 @@ export function abandonedCluster(tokenHash: string | undefined, holders: readonl
 }
 
 /** Why members without a cluster may not bootstrap one. Empty if they may. */
-export function obstacles(peers: readonly Peer[], { answers, missing }: Survey): string[] {
+export function obstacles(peers: readonly Peer[], { answers, missing }: Survey, tokenName: string): string[] {
   const list = formatPeers(peers);
   const objections = answers.flatMap(({ name, report: { fence, bootstrap, restoring } }) => {
     if (fence !== null) return `${name} is fenced, and may hold data.`;
@@ -93,7 +93,7 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
     return [];
   });
   const tokens = new Set(answers.flatMap(({ report: { bootstrap } }) => (bootstrap ? [bootstrap.tokenHash] : [])));
-  if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
+  if (tokens.size > 1) objections.push(`The listed members differ in ${tokenName}.`);
   const open = explainOpenMembers(answers.map(({ report }) => report));
   if (open !== null) objections.push(open);
   return [...missing, ...objections];

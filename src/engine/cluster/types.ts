@@ -139,7 +139,7 @@ export interface BootstrapStatus {
   readonly peers: string;
   /** Whether the member was told to join an existing cluster, and never to bootstrap a new one. */
   readonly existing: boolean;
-  /** Under `synod etcd`, the SHA-256 of `--initial-cluster-token`. */
+  /** The SHA-256 of the cluster token, if the member has one. */
   readonly tokenHash?: string;
   /**
    * A former peer that dialed this member while its data directory was empty. That shows that a cluster exists, so no

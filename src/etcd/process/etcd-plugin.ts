@@ -4,6 +4,7 @@ import { AttributesReconciler } from "./attributes-reconciler.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
 import { keepEtcdOut, refuseEtcdData, refuseDirectoryAboveData } from "./etcd-data.ts";
+import type { JoinWording } from "../../engine/bootstrap/joiner.ts";
 import { ownEntry } from "../../engine/bootstrap/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
@@ -16,6 +17,12 @@ import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./s
 import { saveSocketDirectory } from "./socket-directory.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
+
+const JOIN_WORDING: JoinWording = {
+  join: "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.",
+  rejoin: "To rejoin instead, run `etcdctl member remove` and `etcdctl member add` for this member.",
+  token: "--initial-cluster-token",
+};
 
 type Options = MemberOptions & EtcdPluginOptions;
 
@@ -41,7 +48,7 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     removed: removed.promise,
     warnings,
     addresses: listenersOf(options).map(({ address }) => address),
-    bootstrap: { onlyBootstraps: asEtcd, clusterToken, ignoredPeers },
+    bootstrap: { onlyBootstraps: asEtcd, clusterToken, ignoredPeers, wording: JOIN_WORDING },
     peerTls,
     async beforeDirectoryOpens({ settings, ...parts }) {
       if (forceNewCluster === undefined) return;

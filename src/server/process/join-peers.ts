@@ -30,7 +30,7 @@ const CHANGE_MS = 35_000;
 const LISTEN_MS = DEFAULT_LIMITS.backoffMaxMs + 200;
 
 /** How a plugin changes the bootstrap of a cluster. */
-export interface BootstrapRules extends Pick<StartParts, "onlyBootstraps" | "ignoredPeers"> {
+export interface BootstrapRules extends Pick<StartParts, "onlyBootstraps" | "ignoredPeers" | "wording"> {
   /**
    * etcd's `--initial-cluster-token`. Members bootstrap together only if their tokens match, so two new clusters cannot
    * mix.
@@ -56,13 +56,14 @@ export interface JoinParts {
 export function createStart(parts: JoinParts): MemberStart {
   const { settings, fileSystem, directory, note, service, log, signal, reportFence } = parts;
   const { peers, existing } = settings;
-  const { data, onlyBootstraps = false, clusterToken, ignoredPeers } = parts.options;
+  const { data, onlyBootstraps = false, clusterToken, ignoredPeers, wording } = parts.options;
   return new MemberStart({
     identity: directory.identity,
     peers,
     ignoredPeers,
     existing,
     onlyBootstraps,
+    wording,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
     // Do not wait for former peers to connect on port 0: the kernel picks a new port, which none of them can know.

@@ -94,7 +94,7 @@ it.each([
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
   ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "corrupt" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
-  ["differ in --initial-cluster-token", { 2: { bootstrap: { ...BOOTSTRAP, tokenHash: "other" } } }],
+  ["differ in their cluster token", { 2: { bootstrap: { ...BOOTSTRAP, tokenHash: "other" } } }],
   ["4 remembers a member at the address of 2", { 2: { bootstrap: { ...BOOTSTRAP, calledBy: "4" } } }],
   ["different clusters: 2 to x, 3 to y", { 2: { cluster: "x" }, 3: { cluster: "y" } }],
 ])("a member waits as long as it finds: %s", async (reason, round) => {
@@ -171,7 +171,7 @@ it("a member takes no bootstrap record that names its old self", async () => {
 });
 
 it.each<[string, Changes]>([
-  ["etcdctl member add", { onlyBootstraps: true }],
+  ["Ask the owner.", { onlyBootstraps: true, wording: { join: "Ask the owner.", rejoin: "", token: "" } }],
   ["no leader answers", { pending: null }],
 ])("a member asks its cluster for no change, and says: %s", async (reason, changes) => {
   expect(await play([IN_CLUSTER], changes)).toEqual([expect.stringContaining(reason)]);
