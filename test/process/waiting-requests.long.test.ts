@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
 import { GrpcClient } from "../harness/etcd/grpc-client.ts";
-import { SeparateMembers } from "../harness/process/separate-members.ts";
+import { type SeparateMember, SeparateMembers } from "../harness/process/separate-members.ts";
 
 /** One more than a page holds. */
 const COUNT = LIMITS.listedLeases.value + 1;
@@ -11,13 +11,13 @@ const COUNT = LIMITS.listedLeases.value + 1;
 const ALLOWED_MIB = 400;
 
 let members: SeparateMembers;
-let etcdUrl = "";
+let member: SeparateMember & { readonly etcd: string };
 
 beforeAll(async () => {
   members = await SeparateMembers.create();
-  const endpoints = await members.start(["a"], { flags: ["--etcd-listen", "127.0.0.1:0", "--memory-mib", "512"] });
+  member = await members.addWithEtcd("a", ["--memory-mib", "512"]);
   await members.bootstrap();
-  await using client = new SynodClient({ endpoints, timeoutMs: 60_000 });
+  await using client = new SynodClient({ endpoints: [member.url], timeoutMs: 60_000 });
   const numbers = Array.from({ length: COUNT }, (_, index) => (index + 1).toString(16));
   for (let from = 0; from < COUNT; from += 500) {
     const some = numbers.slice(from, from + 500);
@@ -25,7 +25,12 @@ beforeAll(async () => {
     await Promise.all(some.map((number) => client.put(`k/${number}`, "", { lease: "1" })));
   }
   for (const name of ["a", "b", "c"]) await client.put(`large/${name}`, "x".repeat(600_000));
-  etcdUrl = (await client.status()).etcd ?? "";
+});
+// A peak covers the whole life of a process, so it would include the garbage that earlier bursts left.
+beforeEach(async () => {
+  await member.stop();
+  await member.start();
+  await member.untilServing();
 });
 afterAll(() => members.remove());
 
@@ -43,7 +48,7 @@ it.each([
   ["KV/Txn", "two pages", { success: [{ request_range: range }] }],
   ["KV/Txn", "many small reads", { compare: many({ ...key, version: 1 }), success: reads, failure: reads }],
 ])("a burst of %s for %s stays within the member's memory", async (method, _what, request) => {
-  const clients = Array.from({ length: 32 }, () => new GrpcClient(etcdUrl));
+  const clients = Array.from({ length: 32 }, () => new GrpcClient(member.etcd));
   const calls = clients.flatMap((client) => Array.from({ length: 100 }, () => client.call(method, request)));
   // All answers would take long. The member may refuse calls, but it must get through some.
   const { promise: enough, resolve } = Promise.withResolvers<void>();

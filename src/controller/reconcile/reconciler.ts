@@ -61,7 +61,11 @@ interface Memory {
  * The time between the passes of an idle cluster. They find what no watch reports, such as a deleted Secret. A pass
  * makes about 25 requests, so the period grows with the number of clusters.
  */
-const RESYNC = { leastMs: 30_000, perClusterMs: 1_000, mostMs: 300_000 };
+export const RESYNC: Readonly<Record<"leastMs" | "perClusterMs" | "mostMs", number>> = {
+  leastMs: 30_000,
+  perClusterMs: 1_000,
+  mostMs: 300_000,
+};
 /** How often to check whether the other controller of a cluster is gone. */
 const TAKEOVER_CHECK_MS = 15_000;
 

@@ -1,8 +1,11 @@
 import { fingerprintOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { until } from "../../harness/kubernetes/until.ts";
+import { RESYNC } from "../../../src/controller/reconcile/reconciler.ts";
 import type { Fault, Stage } from "./fault.ts";
 
 const REMADE_BOUND_MS = 30_000;
+/** Secrets are not watched, so an idle controller misses one only at its next pass, which then has 10 s. */
+const SECRET_BOUND_MS = RESYNC.leastMs + 10_000;
 const KEY_BOUND_MS = 180_000;
 
 type Kind = "secret" | "configmap" | "service" | "statefulset";
@@ -17,7 +20,7 @@ async function deleteAndAwait(
   const { secrets, configMaps, services, statefulSets } = cluster.view;
   const mirror = { secret: secrets, configmap: configMaps, service: services, statefulset: statefulSets }[kind];
   await cluster.delete(kind, name, ...options);
-  await cluster.view.until(`${kind} ${name} exists again`, REMADE_BOUND_MS, () =>
+  await cluster.view.until(`${kind} ${name} exists again`, kind === "secret" ? SECRET_BOUND_MS : REMADE_BOUND_MS, () =>
     mirror.named(name) === null ? "it is not there" : null,
   );
 }
