@@ -1,4 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
+import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
+import * as heatmap from "@grafana/grafana-foundation-sdk/heatmap";
+import * as stat from "@grafana/grafana-foundation-sdk/stat";
+import * as stateTimeline from "@grafana/grafana-foundation-sdk/statetimeline";
+import * as table from "@grafana/grafana-foundation-sdk/table";
+import * as timeSeries from "@grafana/grafana-foundation-sdk/timeseries";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_FILES, DASHBOARD_DIRECTORY } from "../../tools/dashboards/files.ts";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
@@ -11,6 +17,25 @@ const NAMES = Object.keys(DASHBOARD_FILES);
 /** The panel types that show queries. Rows only group them. */
 const TYPES = ["timeseries", "stat", "state-timeline", "heatmap", "table"];
 const DATA_SOURCE = { type: "prometheus", uid: "${datasource}" };
+
+/** The SDK writes its defaults into the files. Each of these fields is set by the sources, or has a default that suits. */
+const REVIEWED =
+  `alignValue allowCustomValue annotations asDropdown builtIn calculate cellGap cellHeight collapsed color
+  colorMode editable enable exemplars fillOpacity filterValues fiscalYearStartMonth frameIndex graphMode graphTooltip
+  hide icon iconColor id includeAll includeVars inspect justifyMode keepTime legend lineWidth mergeValues multi name
+  orientation panels percentChangeColorMode reduceOptions rowHeight schemaVersion selectionMode showHeader
+  showPercentChange showTypeIcons showValue skipUrlSync tags targetBlank templating textMode timezone title tooltip
+  transparent type wideLayout yAxis align`.split(/\s+/);
+const SDK_DEFAULTS = [
+  grafana.defaultDashboard(),
+  grafana.defaultDashboardLink(),
+  grafana.defaultVariableModel(),
+  grafana.defaultAnnotationQuery(),
+  grafana.defaultPanel(),
+  grafana.defaultRowPanel(),
+  ...[heatmap, stat, stateTimeline, table, timeSeries].map((panel) => panel.defaultOptions()),
+  ...[heatmap, stateTimeline, table, timeSeries].map((panel) => panel.defaultFieldConfig()),
+].flatMap((defaults) => Object.entries(defaults));
 
 function panelsOf(dashboard: Dashboard): Dashboard["panels"] {
   return dashboard.panels.filter(({ type }) => type !== "row");
@@ -136,6 +161,12 @@ describe.each(NAMES)("the dashboard %s", (name) => {
   it("links to the others", () => {
     expect(dashboard).toMatchObject({ links: [{ type: "dashboards", tags: ["synod"], includeVars: true }] });
     expect(dashboard, "Grafana hides such links in a menu").not.toHaveProperty("links.0.placement");
+  });
+
+  it("has no default of the SDK that nobody has reviewed", () => {
+    const text = JSON.stringify(dashboard);
+    const written = SDK_DEFAULTS.filter(([key, value]) => text.includes(`"${key}":${JSON.stringify(value)}`));
+    expect(written.filter(([key]) => !REVIEWED.includes(key))).toEqual([]);
   });
 
   it("gives no unit to a whole table, because Grafana would format the names too", () => {

@@ -1,4 +1,3 @@
-import type { Builder } from "@grafana/grafana-foundation-sdk/cog";
 import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
 import * as prometheus from "@grafana/grafana-foundation-sdk/prometheus";
 import { COLOURS } from "../../src/chaos/colours.ts";
@@ -75,15 +74,12 @@ export function dashboard(parts: DashboardParts): object {
   return builder.build();
 }
 
-/** The builder's default placement would hide the links in a menu. */
-function linksToOthers(): Builder<grafana.DashboardLink> {
-  const { placement: _, ...link } = new grafana.DashboardLinkBuilder("Synod")
+function linksToOthers(): grafana.DashboardLinkBuilder {
+  return new grafana.DashboardLinkBuilder("Synod")
     .type(grafana.DashboardLinkType.Dashboards)
     .tags(["synod"])
     .includeVars(true)
-    .keepTime(true)
-    .build();
-  return { build: () => link };
+    .keepTime(true);
 }
 
 function dataSourceVariable(): grafana.DatasourceVariableBuilder {
