@@ -6,6 +6,8 @@
 #
 #   docker build -t synod:dev-etcd --target etcd .
 #
+# The build needs BuildKit: install Docker's buildx plugin, or set DOCKER_BUILDKIT=1 for a Docker before 23.
+#
 # The lock file names the version and the checksum of every package. `npm install` takes exactly these versions, too.
 #
 # In a company's network, all of these are optional, and no secret gets into the image:

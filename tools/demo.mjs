@@ -87,6 +87,8 @@ async function retry(command) {
 
 /** The tag follows the content, so a repeated run replaces the pods only if the code has changed. */
 async function buildImage() {
+  // The Dockerfile needs BuildKit. With this, Docker before 23 uses it too, and a later one names a missing buildx plugin.
+  process.env.DOCKER_BUILDKIT = "1";
   await run(`docker build -t ${NAME} .`);
   const content = await read(`docker image inspect --format '{{.RootFS.Layers}} {{json .Config}}' ${NAME}`);
   return `build-${createHash("sha256").update(content).digest("hex").slice(0, 12)}`;

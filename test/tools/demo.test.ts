@@ -46,6 +46,11 @@ it.each([
   expect(targets()).toEqual(output.match(/^\$ (?!export)/gm)?.map(() => "~/.kube/synod-demo"));
 });
 
+it("builds with BuildKit, which older releases of Docker use only on request", async () => {
+  const docker = '[ $1 != build ] || [ "$DOCKER_BUILDKIT" = 1 ]';
+  expect((await demo({ ...TOOLS, kind: "", docker })).output).toContain("Dashboard:");
+});
+
 it("gives the image another tag only if its content has changed", async () => {
   const tagOf = async (layers: string) =>
     /image\.tag=\S+/.exec((await demo({ ...TOOLS, kind: "", docker: `echo ${layers}` })).output)?.[0];
