@@ -6,6 +6,7 @@ import { pause } from "../../base/time/clock.ts";
 import type { Lock } from "../../client/coordination/held-lock.ts";
 import { printNotice } from "../output.ts";
 import type { Job } from "./job.ts";
+import { ownStat } from "./process-stat.ts";
 
 /** The limit of the wait after a success, so that a forgotten helper such as `tail -f &` cannot block later runs. */
 const WAIT_MS = 5 * 60_000;
@@ -28,9 +29,14 @@ export async function waitForJob(job: Job, interrupted: AbortSignal): Promise<bo
     printNotice(
       `synod: the command has succeeded. The lock is held until the rest of its job has ended: ${namesOf(job)}.\n` +
         "synod: to keep the success, end those processes, not synod. After five minutes synod ends them, and fails.\n" +
-        "synod: the script can `wait` for a helper, end it, or start it with `setsid -f helper >/dev/null 2>&1`.\n",
+        `synod: the script can \`wait\` for a helper, end it, or start it with \`${detacher()} helper >/dev/null 2>&1\`.\n`,
     );
   return await endsWithin(job, WAIT_MS - NOTICE_AFTER_MS, interrupted, SLOW_POLL_MS);
+}
+
+/** A command that starts a daemon. A system without /proc, such as macOS, has no `setsid` program, but has Perl. */
+function detacher(): string {
+  return ownStat() === null ? "perl -MPOSIX -e 'fork and exit; setsid; exec @ARGV'" : "setsid -f";
 }
 
 /** Steps 2 to 4: ends the job, and hurries if the lock is lost. Resolves once all its processes have exited. */

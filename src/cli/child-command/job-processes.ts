@@ -11,6 +11,8 @@ export interface JobRoots {
   readonly pids: readonly number[];
   /** The remembered sessions. Without a terminal, the command's is one of them from the start. */
   readonly sessions: readonly number[];
+  /** The result of `listOwnGroup` before the command's start. It is empty unless the job is on a terminal without /proc. */
+  readonly ownGroup: readonly number[];
 }
 
 export interface JobProcesses {
@@ -70,9 +72,24 @@ export function findNewOrphans(table: readonly ProcessStat[], runId: string): nu
     .map(({ session }) => session);
 }
 
+/** The id of synod's process group, followed by the pids in it. Empty if `ps` fails. */
+export function listOwnGroup(): number[] {
+  const { stdout } = spawnSync("ps", ["-A", "-o", "pid=", "-o", "pgid="], { env: scriptEnvironment() });
+  const rows = [...String(stdout).matchAll(/(\d+) +(\d+)/g)].map(([, pid, group]) => ({
+    pid: Number(pid),
+    group: Number(group),
+  }));
+  const own = rows.find(({ pid }) => pid === process.pid);
+  return own === undefined ? [] : [own.group, ...rows.filter(({ group }) => group === own.group).map(({ pid }) => pid)];
+}
+
 /**
- * `findProcesses` as a shell function, for the watchdog. It reads $command, $pids, $sessions, $runId, and synod's own
- * $session, which is empty without /proc. It prints `PIDS:ALL:SESSIONS`, or nothing if it cannot search.
+ * `findProcesses` as a shell function, for the watchdog. It reads $command, $pids, $sessions, $ownGroup, $runId, and
+ * synod's own $session, which is empty without /proc. It prints `PIDS:ALL:SESSIONS`, or nothing if it cannot search.
+ *
+ * macOS hides the environment of its own programs, such as `sh` and `gzip`, so their run id cannot be seen. An orphan
+ * for which `ps` shows no PATH therefore counts as marked if it is new in synod's process group, which the command
+ * shares.
  *
  * A program's name can imitate a line of /proc/PID/stat. So the pid is taken from the file's path, and only the file's
  * last line counts.
@@ -83,9 +100,15 @@ find_processes() {
     [ -z "$runId" ] || grep -l "$runId" /proc/[0-9]*/environ
     grep -a '' /proc/[0-9]*/stat
   elif [ -n "$runId" ]; then
-    ps -A -E -ww -o pid= -o state= -o ppid= -o tty= -o command=
-  fi | awk -v command="$command" -v pids="$pids" -v sessions="$sessions" -v runId="$runId" -v own="$session" '
-    own == "" { runs[$1] = $2 !~ /^Z/; parent[$1] = $3; tty[$1] = $4; marked[$1] = index($0, runId); next }
+    ps -A -E -ww -o pid= -o state= -o ppid= -o tty= -o pgid= -o command=
+  fi | awk -v command="$command" -v pids="$pids" -v sessions="$sessions" -v runId="$runId" -v own="$session" \
+    -v ownGroup="$ownGroup " '
+    own == "" {
+      runs[$1] = $2 !~ /^Z/; parent[$1] = $3; tty[$1] = $4
+      isNewOrphan = $3 == 1 && index(ownGroup, $5 " ") == 1 && !index(ownGroup, " " $1 " ")
+      marked[$1] = index($0, runId) || (isNewOrphan && !index($0, " PATH="))
+      next
+    }
     { split($0, path, "/"); pid = path[3] }
     path[4] == "environ" { marked[pid] = 1; next }
     { sub(/.*\) /, ""); runs[pid] = $1 !~ /^[ZX]/ || $18 > 1; parent[pid] = $2; group[pid] = $3; session[pid] = $4 }
@@ -122,9 +145,9 @@ export function scriptEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** Finds the first session on a terminal with `FIND_PROCESSES`. Returns null if that fails. */
-export function findWithShell({ command, pids }: JobRoots, runId: string): number[] | null {
-  const script = `runId=$1 session=$2 command=$3 pids=$4 sessions= ${FIND_PROCESSES}; find_processes`;
-  const args = [runId, String(ownStat()?.session ?? ""), String(command ?? ""), pids.join(" ")];
+export function findWithShell({ command, pids, ownGroup }: JobRoots, runId: string): number[] | null {
+  const script = `runId=$1 session=$2 command=$3 pids=$4 ownGroup=$5 sessions= ${FIND_PROCESSES}; find_processes`;
+  const args = [runId, String(ownStat()?.session ?? ""), String(command ?? ""), pids.join(" "), ownGroup.join(" ")];
   // Run the search script in its own session, so that it survives Ctrl-C.
   const options = { encoding: "utf8", detached: true, env: scriptEnvironment() } as const;
   const { status, stdout } = spawnSync("/bin/sh", ["-c", script, "sh", ...args], options);

@@ -4,7 +4,7 @@ import { pause } from "../../base/time/clock.ts";
 import { printNotice } from "../output.ts";
 import { CommandThread } from "./command-thread.ts";
 import { commandEnvironment } from "./environment.ts";
-import { findNewOrphans, findProcesses, type JobProcesses, type JobRoots } from "./job-processes.ts";
+import { findNewOrphans, findProcesses, type JobProcesses, type JobRoots, listOwnGroup } from "./job-processes.ts";
 import { listPids, ownStat, statOf } from "./process-stat.ts";
 import { onSignals, onStopSignal, reloadSignals, signalProcess, USER_SIGNALS } from "./signals.ts";
 import { isInForeground } from "./terminal.ts";
@@ -36,6 +36,7 @@ export class Job {
   #snapshot: Snapshot = { sessions: [], table: [] };
   readonly #runId: string | null;
   readonly #onRoots: ((roots: JobRoots) => void) | undefined;
+  readonly #ownGroup: readonly number[];
   #pids: readonly number[] = [];
   #sessions: readonly number[] = [];
   /** The running processes, as of the last search. */
@@ -56,6 +57,7 @@ export class Job {
   ) {
     this.#runId = runId;
     this.#onRoots = onRoots;
+    this.#ownGroup = runId !== null && ownStat() === null ? listOwnGroup() : [];
     const [program = "", ...args] = command;
     const env: NodeJS.ProcessEnv = { ...commandEnvironment(), ...variables };
     // Keep the run id of an outer synod, whose lock covers this command too.
@@ -113,7 +115,7 @@ export class Job {
     const isReused = this.hasExited && signalProcess(pid, 0) !== "gone";
     const sessions = this.#sessions.filter((session) => session !== pid || !isReused);
     const isValid = this.#runId === null ? sessions.includes(pid) : !this.hasExited;
-    return { command: isValid ? pid : null, pids: this.#pids, sessions };
+    return { command: isValid ? pid : null, pids: this.#pids, sessions, ownGroup: this.#ownGroup };
   }
 
   /** Finds the job's processes, and forgets the sessions that are empty. It adds new ones only with `remember`. */

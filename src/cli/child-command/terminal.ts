@@ -16,7 +16,9 @@ export function terminalRunId(): string | null {
   // Stay in the session of an outer synod, which would otherwise not find the command's orphans.
   if ((ignoredSignals.has("SIGHUP") && !process.env["SYNOD_RUN_ID"]) || !hasControllingTerminal()) return null;
   const runId = randomUUID();
-  return findWithShell({ command: process.pid, pids: [], sessions: [] }, runId)?.includes(process.pid) ? runId : null;
+  return findWithShell({ command: process.pid, pids: [], sessions: [], ownGroup: [] }, runId)?.includes(process.pid)
+    ? runId
+    : null;
 }
 
 /** Whether the terminal sends its Ctrl-C to synod's group. */

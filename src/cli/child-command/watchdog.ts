@@ -6,8 +6,9 @@ import { ownStat } from "./process-stat.ts";
 import { signalProcess } from "./signals.ts";
 
 /**
- * Turns synod's lines into events for `signal_job`. `job:COMMAND:PIDS:SESSIONS` names the job. `timer:SECONDS` sets the
- * time at which the job is killed, and is answered once that timer is running. EOF means that synod has died.
+ * Turns synod's lines into events for `signal_job`. `job:COMMAND:PIDS:SESSIONS:OWN_GROUP` names the job.
+ * `timer:SECONDS` sets the time at which the job is killed, and is answered once that timer is running. EOF means that
+ * synod has died.
  *
  * A search can be slow or hang. So a timer stops the command's group and descendants by itself, without `grep` and
  * `awk`. It kills them only after 5 s, because the search needs them to find their sessions. A search that still runs a
@@ -54,9 +55,9 @@ search() {
 }
 terminate_group() { signal_group TERM; signal_group CONT; }
 signal_job() {
-  while IFS=: read -r event value rest; do
+  while IFS=: read -r event value newPids newSessions rest; do
     case $event in
-      job) isNamed=yes command=$value pids=\${rest%:*} sessions=\${rest#*:} ;;
+      job) isNamed=yes command=$value pids=$newPids sessions=$newSessions ownGroup=$rest ;;
       terminate)
         signal_group STOP
         (sleep 0.5; terminate_group) & fallback=$!
@@ -76,7 +77,7 @@ signal_job() {
  */
 const SCRIPT = `
 trap '' HUP INT QUIT TERM PIPE USR1 USR2
-id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= all=
+id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= ownGroup= all=
 ${FIND_PROCESSES}
 signal_group() { [ -z "$runId" ] && [ -n "$command" ] && for group in $command; do kill "-$1" "-$group"; done; }
 ${RUN_TIMERS}
@@ -125,8 +126,8 @@ export class Watchdog {
   }
 
   /** Names the job. Call `extend` after the first time, because a running timer does not learn of the group. */
-  guard({ command, pids, sessions }: JobRoots): void {
-    this.#socket?.write(`job:${command ?? ""}:${pids.join(" ")}:${sessions.join(" ")}\n`);
+  guard({ command, pids, sessions, ownGroup }: JobRoots): void {
+    this.#socket?.write(`job:${command ?? ""}:${pids.join(" ")}:${sessions.join(" ")}:${ownGroup.join(" ")}\n`);
     this.#isGuarding = true;
   }
 
