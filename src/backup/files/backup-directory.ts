@@ -1,12 +1,12 @@
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { createReadStream, existsSync } from "node:fs";
-import { readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { readdir, rename, rm, rmdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupStore, Listing } from "./backup-store.ts";
 import { reading, writeParts, writing, clientFiles } from "./local-files.ts";
 
-/** Matches a backup that is not complete or not checked yet. */
+/** Matches a backup that is not complete or not checked yet, and the claim to a name. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
 /**
  * A temporary backup file is deleted once it has been unchanged for this long. It must be abandoned by then, because a
@@ -79,18 +79,32 @@ export class BackupDirectory implements BackupStore {
         const file = await stat(this.locate(name)).catch(() => null);
         if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
       }
-      return this.#unusedPath();
+      return this.#temporaryPath();
     });
   }
 
+  /**
+   * A rename replaces its target, and some file systems lack hard links, which would not. So a save first claims the
+   * name with an empty file that only one process can create. Names that differ only in case share that file.
+   */
   async add(name: string, staged: string): Promise<void> {
     const path = this.locate(name);
-    if (existsSync(path)) throw nameTaken(path);
-    await this.#publish(staged, path);
+    const claim = this.#temporaryPath(createHash("sha256").update(name.toLowerCase()).digest("hex").slice(0, 36));
+    await writing(path, () =>
+      writeFile(claim, "", { flag: "wx" }).catch((error: NodeJS.ErrnoException) => {
+        throw error.code === "EEXIST" ? nameClaimed(path, claim) : error;
+      }),
+    );
+    try {
+      if (existsSync(path)) throw nameTaken(path);
+      await this.#publish(staged, path);
+    } finally {
+      await rm(claim).catch(() => {});
+    }
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
-    const staged = this.#unusedPath();
+    const staged = this.#temporaryPath();
     try {
       await writeParts(staged, [bytes]);
       await this.#publish(staged, this.locate(name));
@@ -100,8 +114,8 @@ export class BackupDirectory implements BackupStore {
     }
   }
 
-  #unusedPath(): string {
-    return this.locate(`synod-${randomUUID()}.backup.tmp`);
+  #temporaryPath(id: string = randomUUID()): string {
+    return this.locate(`synod-${id}.backup.tmp`);
   }
 
   #publish(staged: string, path: string): Promise<void> {
@@ -128,4 +142,12 @@ function orGone<T>(call: Promise<T>): Promise<T | null> {
  */
 export function nameTaken(location: string): SynodError {
   return new SynodError("SYNOD_ERR_BAD_REQUEST", `${location} exists. Nothing was changed. Choose a new name.`);
+}
+
+/** The error for a backup name that another save has claimed, with the empty file `claim`. */
+export function nameClaimed(location: string, claim: string): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    `Another save to ${location} is running, or has failed. Nothing was changed. Choose a new name. If no such save is running, you can also delete ${claim}.`,
+  );
 }

@@ -1,3 +1,4 @@
+import { pbkdf2 } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -22,6 +23,18 @@ describe("a directory of backups", () => {
     await writeFile(store.locate("one.backup"), "old");
     await expect(store.add("one.backup", staged)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
     expect(await readFile(store.locate("one.backup"), "utf8")).toBe("old");
+  });
+
+  it("lets only one of two saves at the same time take a name", async () => {
+    const store = new BackupDirectory(directory);
+    const files = [await store.stage(), await store.stage()];
+    for (const file of files) await writeFile(file, file);
+    // Keep Node.js's threads busy, so that neither rename runs before both saves have begun.
+    for (let thread = 0; thread < 4; thread++) pbkdf2("", "", 100_000, 32, "sha256", () => {});
+    const results = await Promise.allSettled(files.map((file) => store.add("one.backup", file)));
+    const saved = files.filter((_, at) => results[at]?.status === "fulfilled");
+    expect(saved).toEqual([await readFile(store.locate("one.backup"), "utf8")]);
+    expect(await readdir(directory)).toHaveLength(2);
   });
 
   it("deletes what an interrupted backup left, but not what may still be written", async () => {
