@@ -11,6 +11,9 @@ const report = process.env["SYNOD_TEST_REPORT"];
 /** Tests start many processes. With this, Node.js compiles their code only once. */
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules", ".cache", "synod");
 
+/** Without a region or keys, the AWS SDK would ask the metadata service of the machine's cloud. */
+process.env["AWS_EC2_METADATA_DISABLED"] = "true";
+
 /** Tests that replace or count something global cannot share a worker. */
 const touchGlobals = globSync("test/**/*.test.ts", { cwd: import.meta.dirname }).filter((file) =>
   /vi\.(useFakeTimers|stub|spyOn|mock)|getActiveResourcesInfo/.test(

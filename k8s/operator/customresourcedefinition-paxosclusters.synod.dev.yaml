@@ -1717,7 +1717,7 @@ spec:
                           maxLength: 512
                           pattern: ^https?://[^@]+$
                         region:
-                          description: The region of the bucket. By default, us-east-1.
+                          description: The region of the bucket. By default, that of the pod's AWS settings, or else us-east-1.
                           type: string
                           minLength: 1
                           maxLength: 64
@@ -1775,7 +1775,7 @@ spec:
                           maxLength: 512
                           pattern: ^https?://[^@]+$
                         region:
-                          description: The region of the bucket. By default, us-east-1.
+                          description: The region of the bucket. By default, that of the pod's AWS settings, or else us-east-1.
                           type: string
                           minLength: 1
                           maxLength: 64

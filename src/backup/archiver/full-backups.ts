@@ -110,6 +110,7 @@ export class FullBackups {
         scratch,
         check: (file, directory) => this.#check(writer, file, directory),
         nameFor: (checked) => backupName(checked, { ...about, savedMs: Math.max(0, Math.round(clock.wallMs())) }),
+        nameHasDigest: true,
       },
       SILENT.progress,
     ).finally(() => removeScratch(scratch));

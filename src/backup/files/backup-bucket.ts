@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { createReadStream, existsSync, readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
@@ -8,9 +8,17 @@ import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
 import { decodeText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { nameTaken } from "./backup-directory.ts";
-import type { BackupStore, Listing } from "./backup-store.ts";
-import { type Attempt, BUCKET_LIMITS, type BucketLimits, statusOf, withRetries } from "./bucket-retries.ts";
+import { nameClaimed, nameTaken } from "./backup-directory.ts";
+import { type BackupStore, isMissing, type Listing } from "./backup-store.ts";
+import {
+  type Attempt,
+  BUCKET_LIMITS,
+  type BucketLimits,
+  isNotImplemented,
+  regionOf,
+  statusOf,
+  withRetries,
+} from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
@@ -27,6 +35,10 @@ export class BackupBucket implements BackupStore {
   readonly #prefix: string;
   readonly #limits: BucketLimits;
   #client: { readonly credentials: string; readonly s3: S3 } | null = null;
+  /** Looked up for the first request. A store that names another region replaces it. */
+  #region: Promise<string> | undefined;
+  /** False once the store has refused `If-None-Match` on an upload, as Backblaze B2 does. */
+  #takesCondition = true;
 
   /** `prefix` is empty or ends with a slash. */
   constructor(bucket: string, prefix: string, limits: BucketLimits = BUCKET_LIMITS) {
@@ -79,11 +91,13 @@ export class BackupBucket implements BackupStore {
   }
 
   /** Uploads the file, reads it back and compares the two. Deletes the upload if it is corrupt. */
-  async add(name: string, staged: string): Promise<void> {
+  async add(name: string, staged: string, nameHasDigest: boolean = false): Promise<void> {
     const sent = await reading(staged, () => measure(createReadStream(staged), MAX_UPLOAD_BYTES));
     if (sent.bytes > MAX_UPLOAD_BYTES)
       throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
-    const created = await this.#upload(name, () => createReadStream(staged), sent);
+    const upload = (needsCondition: boolean): Promise<boolean> =>
+      this.#upload(name, () => createReadStream(staged), sent, needsCondition);
+    const created = await (nameHasDigest ? upload(false) : this.#uploadIfAbsent(name, upload));
     // Compare the stored bytes even if the object already existed: after a lost response, the retry finds our own
     // upload, and only its bytes distinguish it from somebody else's.
     const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
@@ -99,11 +113,55 @@ export class BackupBucket implements BackupStore {
     );
   }
 
+  /**
+   * Calls `upload` so that it cannot replace an object. Returns false if the object exists.
+   *
+   * Some stores, such as Google Cloud Storage, ignore `If-None-Match`. So a save first stores an empty object, its
+   * claim, twice. If the store refuses the second upload, the header protects the backup too. Otherwise the claim does:
+   * each save lists the claims after storing its own, so at least one of two saves sees the other, and gives up.
+   */
+  async #uploadIfAbsent(name: string, upload: (needsCondition: boolean) => Promise<boolean>): Promise<boolean> {
+    const claims = `${name}.claim-`;
+    const claim = claims + randomUUID();
+    const release = (): Promise<void> => this.remove(claim).catch(() => {});
+    await this.put(claim, new Uint8Array());
+    const hasCondition = !(await this.#uploadBytes(claim, new Uint8Array()).catch(() => true));
+    if (hasCondition) return release().then(() => upload(true));
+    const isFree = await this.#isFree(name, claims, claim).catch((error: unknown) =>
+      release().then(() => Promise.reject(error)),
+    );
+    // A failed upload leaves its claim behind, because the store may still complete it.
+    const created = isFree && (await upload(false));
+    await release();
+    return created;
+  }
+
+  /** Whether no object has the name. Throws unless `own` is the only object whose name begins with `claims`. */
+  async #isFree(name: string, claims: string, own: string): Promise<boolean> {
+    const listing = await this.list(claims);
+    // Look for the object after the listing, because another save releases its claim once its upload is complete.
+    const exists = await this.read(name, () => Promise.resolve(true)).catch((error: unknown) =>
+      isMissing(error) ? false : Promise.reject(error),
+    );
+    if (exists) return false;
+    const rival = [...listing.keys()].find((each) => each !== own);
+    if (rival !== undefined) throw nameClaimed(this.locate(name), this.locate(rival));
+    if (listing.has(own)) return true;
+    throw new SynodError(
+      "SYNOD_ERR_BUCKET",
+      `The store neither honors If-None-Match nor lists new objects at once, so ${this.locate(name)} could replace another backup. Nothing was changed. Use \`synod backup run\`, or another store.`,
+    );
+  }
+
   async put(name: string, bytes: Uint8Array): Promise<void> {
+    await this.#uploadBytes(name, bytes);
+  }
+
+  async #uploadBytes(name: string, bytes: Uint8Array): Promise<boolean> {
     const parts = Array.from({ length: Math.ceil(bytes.length / PART_BYTES) }, (_, at) =>
       bytes.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
     );
-    await this.#upload(name, () => Readable.from(parts), await measure(Readable.from(parts), Infinity));
+    return this.#upload(name, () => Readable.from(parts), await measure(Readable.from(parts), Infinity), false);
   }
 
   async remove(name: string): Promise<void> {
@@ -112,10 +170,14 @@ export class BackupBucket implements BackupStore {
     );
   }
 
-  /** Returns false if the object already exists. */
-  #upload(name: string, open: () => Readable, { bytes, md5 }: Measured): Promise<boolean> {
-    const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
+  /**
+   * Returns false if the store answers that the object exists. A store that refuses `If-None-Match` gets the upload
+   * without it, unless `needsCondition` is set.
+   */
+  #upload(name: string, open: () => Readable, { bytes, md5 }: Measured, needsCondition: boolean): Promise<boolean> {
     return this.#request("upload", name, async ({ abortSignal, track }) => {
+      const condition = (needsCondition || this.#takesCondition) && { IfNoneMatch: "*" };
+      const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, ...condition };
       const unreadable = Promise.withResolvers<never>();
       // Listen for errors at once, because opening the file can fail before the upload reads from it.
       const file = open().on("error", unreadable.reject);
@@ -125,6 +187,7 @@ export class BackupBucket implements BackupStore {
         return true;
       } catch (error) {
         if (statusOf(error) === PRECONDITION_FAILED) return false;
+        if (isNotImplemented(error)) this.#takesCondition = false;
         throw error;
       } finally {
         file.destroy();
@@ -135,7 +198,8 @@ export class BackupBucket implements BackupStore {
   /** The S3 client. It is recreated when the credential files change, so that new credentials need no restart. */
   get #s3(): S3 {
     const files = readCredentials();
-    if (this.#client?.credentials !== files.join()) this.#client = { credentials: files.join(), s3: connect(files) };
+    if (this.#client?.credentials !== files.join())
+      this.#client = { credentials: files.join(), s3: connect(files, () => (this.#region ??= configuredRegion())) };
     return this.#client.s3;
   }
 
@@ -144,7 +208,14 @@ export class BackupBucket implements BackupStore {
   }
 
   #request<T>(verb: string, name: string, request: (attempt: Attempt) => Promise<T>): Promise<T> {
-    return withRetries(`${verb} ${this.locate(name)}`, this.#limits, request);
+    return withRetries(`${verb} ${this.locate(name)}`, this.#limits, (attempt) =>
+      request(attempt).catch((error: unknown) => {
+        // The SDK's `followRegionRedirects` would send the body of an upload again, after its stream has ended.
+        const region = regionOf(error);
+        if (region !== undefined) this.#region = Promise.resolve(region);
+        throw error;
+      }),
+    );
   }
 }
 
@@ -159,14 +230,20 @@ function readCredentials(): string[] {
   return paths.map((path) => (existsSync(path) ? decodeText(readFileSync(path), path).trim() : ""));
 }
 
-function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3 {
+/** The SDK's region, with two additions: the AWS CLI's `AWS_DEFAULT_REGION`, and a default for stores without regions. */
+async function configuredRegion(): Promise<string> {
+  const { env } = process;
+  return env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || new S3().config.region().catch(() => "us-east-1");
+}
+
+function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[], region: () => Promise<string>): S3 {
   const { env } = process;
   const ignore = (): void => {};
   const agent = { keepAlive: true, maxSockets: 50, proxyEnv: env };
   // Allow a partial chain, because the CA that is configured for the bucket may be an intermediate one.
   const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({
-    region: env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || "us-east-1",
+    region,
     // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
     forcePathStyle: Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]),
     requestChecksumCalculation: "WHEN_REQUIRED",

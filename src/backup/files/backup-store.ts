@@ -23,8 +23,11 @@ export interface BackupStore {
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T>;
   /** Returns an unused local path, where the caller writes and checks a new backup. `scratch` is a private directory. */
   stage(scratch: string): Promise<string>;
-  /** Stores the staged file durably under `name`. Throws `SYNOD_ERR_BAD_REQUEST` if the name is taken. */
-  add(name: string, staged: string): Promise<void>;
+  /**
+   * Stores the staged file durably under `name`. Throws `SYNOD_ERR_BAD_REQUEST` if the name is taken, or is being
+   * taken. A name that has the file's digest needs no such guard, because no other backup can have it.
+   */
+  add(name: string, staged: string, nameHasDigest?: boolean): Promise<void>;
   /** Stores a small file durably, or not at all. Its name must determine its bytes, so a repetition changes nothing. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   /** Succeeds also if the file is gone. A subdirectory goes with its last file. */

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import type { S3ServiceException } from "@aws-sdk/client-s3";
+import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 
 export interface BucketLimits {
@@ -26,9 +27,9 @@ export interface Attempt {
 }
 
 /**
- * Retries a request to S3 after network errors, timeouts and server errors. The SDK cannot do this for streamed bodies.
- * Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A `SynodError` thrown by the request is not
- * retried.
+ * Retries a request to S3 after network errors, timeouts, server errors and failures to get credentials. The SDK cannot
+ * do this for streamed bodies. Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A `SynodError` thrown
+ * by the request is not retried.
  */
 export async function withRetries<T>(
   what: string,
@@ -74,8 +75,21 @@ export function statusOf(error: unknown): number | undefined {
   return (error as { $metadata?: { httpStatusCode?: number } } | null)?.$metadata?.httpStatusCode;
 }
 
+/** Whether the store lacks a feature that the request has used. Not every store says so with the status 501. */
+export function isNotImplemented(error: unknown): boolean {
+  return statusOf(error) === 501 || (error instanceof Error && error.name === "NotImplemented");
+}
+
+/** The bucket's region, if the store has named it in a redirect or in the refusal of a malformed request. */
+export function regionOf(error: unknown): string | undefined {
+  const status = statusOf(error);
+  if (status !== 301 && status !== 400) return undefined;
+  return (error as S3ServiceException).$response?.headers["x-amz-bucket-region"];
+}
+
 function isTransient(error: Error): boolean {
-  if (error.name === "CredentialsProviderError") return false;
+  // The next attempt leaves out the header that the store may lack, or goes to the bucket's region.
+  if (isNotImplemented(error) || regionOf(error) !== undefined) return true;
   // Amazon S3 ends a stalled upload with this error, and the status 400.
   if (error.name === "RequestTimeout") return true;
   const status = statusOf(error);
@@ -84,9 +98,20 @@ function isTransient(error: Error): boolean {
 }
 
 function reasonOf(error: NodeJS.ErrnoException): string {
+  const message = error.message.slice(0, MAX_REASON_CHARS);
   if (error.name === "CredentialsProviderError")
-    return "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
+    return `found no credentials. ${asSentence(message)} ${credentialsAdvice()}`;
+  const region = regionOf(error);
   const status = statusOf(error);
   const kind = status === undefined ? error.code : `HTTP ${status} ${error.name}`;
-  return `${error.message.slice(0, MAX_REASON_CHARS)}${kind === undefined ? "" : ` (${kind})`}`;
+  return `${message}${kind === undefined ? "" : ` (${kind})`}${region === undefined ? "" : `. The bucket's region is ${region}.`}`;
+}
+
+/** The SDK tries several sources, and reports only the last one. That hides a failure of EKS Pod Identity or of ECS. */
+function credentialsAdvice(): string {
+  const endpoint = Object.keys(process.env).find((name) =>
+    /^AWS_CONTAINER_CREDENTIALS_(FULL|RELATIVE)_URI$/.test(name),
+  );
+  const source = endpoint === undefined ? "your AWS profile or role" : `the service at ${endpoint}`;
+  return `Check ${source}, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`;
 }

@@ -19,13 +19,15 @@ export interface NewBackup extends ScratchFlags {
   readonly parts: AsyncIterable<Uint8Array>;
   readonly store: BackupStore;
   readonly nameFor: (backup: CheckedBackup) => string;
+  /** Whether the name from `nameFor` contains the backup's digest. */
+  readonly nameHasDigest?: boolean;
   /** Default: `checkBackup` in this process. */
   readonly check?: (file: string, scratch: string) => Promise<CheckedBackup>;
 }
 
 /** Writes a backup to a temporary file, restores it in a scratch member, and only then adds it to the store. */
 export function saveChecked(
-  { parts, store, nameFor, scratch, check }: NewBackup,
+  { parts, store, nameFor, nameHasDigest, scratch, check }: NewBackup,
   progress: Progress,
 ): Promise<CheckedBackup & { name: string }> {
   return withScratch(scratch, async (directory) => {
@@ -35,7 +37,7 @@ export function saveChecked(
       const checked = await (check?.(staged, directory) ??
         checkBackup(staged, { scratch: directory }, { ...SILENT, progress }));
       const name = nameFor(checked);
-      await progress("storing the backup", () => store.add(name, staged));
+      await progress("storing the backup", () => store.add(name, staged, nameHasDigest));
       return { ...checked, name };
     } finally {
       await rm(staged, { force: true });

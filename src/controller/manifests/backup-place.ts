@@ -47,6 +47,8 @@ function accessToBucket({ endpoint, region, credentialsSecret, caConfigMap }: Bu
   const env = [
     ...(endpoint === undefined ? [] : [{ name: "AWS_ENDPOINT_URL_S3", value: endpoint }]),
     ...(region === undefined ? [] : [{ name: "AWS_REGION", value: region }]),
+    // With its own keys, a pod needs nothing from EC2's metadata service. The SDK would ask it for the node's region.
+    ...(credentialsSecret ? [{ name: "AWS_EC2_METADATA_DISABLED", value: "true" }] : []),
   ];
   if (sources.length === 0) return { env, volumes: [], mounts: [] };
   return {

@@ -296,7 +296,10 @@ const s3 = object("An S3 bucket for backups. Create it first. Each cluster uses 
     rules: [{ rule: "!self.split('/').exists(part, part == '..')", message: "s3.prefix must not have .. in it" }],
   }),
   endpoint: string("The URL of the server. By default, Amazon S3.", { maxLength: 512, pattern: "^https?://[^@]+$" }),
-  region: string("The region of the bucket. By default, us-east-1.", { minLength: 1, maxLength: 64 }),
+  region: string("The region of the bucket. By default, that of the pod's AWS settings, or else us-east-1.", {
+    minLength: 1,
+    maxLength: 64,
+  }),
   credentialsSecret: string(
     `A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. By default, the cloud identity of the
     ServiceAccount NAME-backup.`,

@@ -21,7 +21,7 @@ export type Fault = number | "reset" | "hang" | "keep half" | "lose response" | 
 
 /** A real S3 server, MinIO, behind a proxy that injects faults. */
 export class S3Server {
-  /** The faults for the next requests of each method. Each request takes one. */
+  /** The faults for the next requests of each method. Each request takes one, unless it is for a name's claim. */
   faults: Record<string, Fault[]> = {};
   /** Answers each read of an object with 403, as without the permission s3:GetObject. */
   refusesReads = false;
@@ -73,6 +73,7 @@ export class S3Server {
     vi.stubEnv("AWS_ENDPOINT_URL_S3", this.endpoint);
     vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
     vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
+    vi.stubEnv("AWS_REGION", "us-east-1");
     for (const name of ["AWS_PROFILE", "AWS_SESSION_TOKEN"]) vi.stubEnv(name, undefined);
   }
 
@@ -111,7 +112,8 @@ export class S3Server {
     const { method = "", headers } = incoming;
     const url = new URL(incoming.url ?? "", this.#url);
     const isRead = method === "GET" && !url.searchParams.has("list-type");
-    const fault = this.refusesReads && isRead ? 403 : this.faults[method]?.shift();
+    const faults = url.pathname.includes(".claim-") ? [] : this.faults[method];
+    const fault = this.refusesReads && isRead ? 403 : faults?.shift();
     if (fault === "reset") return incoming.once("data", () => incoming.socket.resetAndDestroy());
     const body = await buffer(incoming);
     if (fault === "hang") return undefined;

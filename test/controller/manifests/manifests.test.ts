@@ -342,6 +342,7 @@ describe("the archiver", () => {
     expect(pod?.containers[0]?.env).toEqual(
       expect.arrayContaining([
         { name: "AWS_ENDPOINT_URL_S3", value: "https://s3.test" },
+        { name: "AWS_EC2_METADATA_DISABLED", value: "true" },
         { name: "SYNOD_BUCKET_CREDENTIALS", value: pod?.containers[0]?.volumeMounts?.at(-1)?.mountPath },
       ]),
     );

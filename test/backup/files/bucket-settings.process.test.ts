@@ -1,0 +1,86 @@
+import { createHash } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, vi } from "vitest";
+import { serve } from "../../support/serve.ts";
+import { FakeBucket, refuse } from "./fake-bucket.ts";
+
+const regionsOf = ({ signatures }: FakeBucket): unknown[] => signatures.map((header) => header.split("/")[2]);
+
+describe("the region", () => {
+  const CONFIG = "[default]\nregion = eu-west-1\n[profile work]\nregion = eu-west-2\n";
+  const KEYS = "aws_access_key_id = a\naws_secret_access_key = b\n";
+
+  it.each([
+    ["us-east-1", "", {}],
+    ["eu-west-1", CONFIG, {}],
+    ["eu-west-2", CONFIG + KEYS, { AWS_PROFILE: "work" }],
+    ["eu-west-3", CONFIG, { AWS_DEFAULT_REGION: "eu-west-3" }],
+    ["auto", CONFIG, { AWS_REGION: "auto", AWS_DEFAULT_REGION: "eu-west-3" }],
+  ])("is %s with the file %j and the variables %j", async (region, config, variables) => {
+    const fake = await FakeBucket.start();
+    writeFileSync(join(fake.home, "config"), config);
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+    await fake.open().list();
+    expect(regionsOf(fake)).toEqual([region]);
+  });
+
+  it("is that of the EC2 instance if nothing else names one", async () => {
+    const fake = await FakeBucket.start();
+    vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", await serve((_, response) => response.end("ap-south-1")));
+    vi.stubEnv("AWS_EC2_METADATA_DISABLED", undefined);
+    await fake.open().list();
+    expect(regionsOf(fake)).toEqual(["ap-south-1"]);
+  });
+
+  it.each([301, 400])("becomes the one that the store names with the status %i", async (status) => {
+    const fake = await FakeBucket.start();
+    fake.before = (_method, _name, response) =>
+      regionsOf(fake).at(-1) === "sa-east-1" ||
+      refuse(response.setHeader("x-amz-bucket-region", "sa-east-1"), status, "WrongRegion");
+    const store = fake.open();
+    await store.put("a.segment", Buffer.from("log"));
+    await store.list();
+    expect(regionsOf(fake)).toEqual(["us-east-1", "sa-east-1", "sa-east-1"]);
+    expect([...fake.objects]).toEqual([["a.segment", "log"]]);
+    await expect(fake.open(1).list()).rejects.toThrow("region is sa-east-1");
+  });
+});
+
+describe("credentials", () => {
+  async function withoutKeys(): Promise<FakeBucket> {
+    const fake = await FakeBucket.start();
+    for (const name of ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]) vi.stubEnv(name, undefined);
+    return fake;
+  }
+
+  it("that are missing get advice", async () => {
+    await expect((await withoutKeys()).open().list()).rejects.toThrow(/any providers.*AWS_ACCESS_KEY_ID/);
+  });
+
+  it("of an expired SSO session get the SDK's advice", async () => {
+    const fake = await withoutKeys();
+    const url = "https://sso.invalid/start";
+    const profile = `sso_start_url = ${url}\nsso_region = us-east-1\nsso_account_id = 1\nsso_role_name = backup`;
+    writeFileSync(join(fake.home, "config"), `[default]\n${profile}\n`);
+    const cache = join(fake.home, ".aws/sso/cache");
+    mkdirSync(cache, { recursive: true });
+    const token = JSON.stringify({ accessToken: "old", expiresAt: "2020-01-01T00:00:00Z" });
+    writeFileSync(join(cache, `${createHash("sha1").update(url).digest("hex")}.json`), token);
+    await expect(fake.open().list()).rejects.toThrow(/has expired.*aws sso login/);
+  });
+
+  it("of a container are asked for again after a failure, whose error names their source", async () => {
+    const fake = await withoutKeys();
+    const keys = { AccessKeyId: "pod", SecretAccessKey: "b", Token: "c", Expiration: "2999-01-01T00:00:00Z" };
+    // The SDK itself asks five times before it gives up.
+    let failures = 10;
+    const agent = await serve((_, response) =>
+      response.writeHead(failures-- > 0 ? 503 : 200).end(JSON.stringify(keys)),
+    );
+    vi.stubEnv("AWS_CONTAINER_CREDENTIALS_FULL_URI", agent);
+    await expect(fake.open(1).list()).rejects.toThrow("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+    await fake.open().list();
+    expect(fake.signatures).toEqual([expect.stringContaining("Credential=pod/")]);
+  });
+});
