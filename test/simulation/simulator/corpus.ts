@@ -1,6 +1,6 @@
 import type { PlanOverrides } from "../../../src/simulation/simulator/plan.ts";
 
-/** Seeds that once failed, with their overrides. See docs/contributing/tests.md#bugs-found-by-simulation. */
+/** Seeds that once failed, with their overrides. See docs/contributing/tests.md#gaps-of-the-simulator. */
 export const CORPUS: readonly { readonly seed: number; readonly overrides: PlanOverrides }[] = [
   { seed: 163, overrides: {} },
   { seed: 6436, overrides: {} },
