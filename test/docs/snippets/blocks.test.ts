@@ -16,7 +16,7 @@ const CHECKS: Readonly<Record<string, (code: string) => unknown>> = {
   ts: (code) => formatted("snippet.mts", code),
 };
 /** Output, diagrams (the site's test draws them), code for etcd's clients, and Python (its guide's tests run it). */
-const UNCHECKED = new Set(["text", "mermaid", "hcl", "python"]);
+const UNCHECKED = new Set(["text", "mermaid", "python"]);
 
 async function check(language: string, code: string): Promise<void> {
   if (UNCHECKED.has(language)) return;
