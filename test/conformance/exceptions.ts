@@ -23,7 +23,7 @@ export const LEFT_OUT: readonly Entry[] = [
   },
   {
     suite: "e2e",
-    reason: "They corrupt that file, and expect the alarm CORRUPT. synod never raises it by itself.",
+    reason: "They corrupt that file, and expect the alarm CORRUPT. synod raises it only for a fork.",
     tests: `TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption
       TestCompactHashCheckDetectCorruptionWithFeatureGate TestHTTPLivezReadyzHandler/corrupt`,
   },
