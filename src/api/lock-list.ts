@@ -9,7 +9,9 @@ const MAX_COMPANIONS = 10;
 const inNaturalOrder = new Intl.Collator("en", { numeric: true }).compare;
 
 export interface ListedLock {
-  /** The name in the lock's keys. */
+  /**
+   * The lock's internal name, as it appears in its keys. For a semaphore or a partition, it differs from `title.name`.
+   */
   readonly lock: string;
   /** The name and kind that users know. A semaphore has a `limit`. */
   readonly title: {

@@ -1,6 +1,9 @@
 import type { LIMITS } from "./limits.ts";
 
-/** The limits that are not in `LIMITS`, because they depend on the machine or on settings. Each has its log line. */
+/**
+ * The limits that are not in `LIMITS`, because they depend on the machine or on settings. Each maps to the message that
+ * a member logs when the limit is reached.
+ */
 export const OTHER_LIMITS = {
   connections: "clients have reached this member's connection limit; silent ones are closed, and new requests refused",
   memory:

@@ -130,7 +130,7 @@ export const MAX_HISTORY_MINUTES = 7 * 24 * 60;
 /** A key counts this much on top of its bytes, so that tiny keys cannot fill the memory. */
 const KEY_OVERHEAD_BYTES = 64;
 
-/** The size of a key for a quota. A `valueBytes` of null means that it does not exist. */
+/** How many bytes a key and its value count toward a quota. `valueBytes` is null if the key does not exist. */
 export function quotaBytesOf(key: Uint8Array, valueBytes: number | null): number {
   return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
 }

@@ -26,7 +26,10 @@ export type UserResult = Refusal | { readonly type: "applied"; readonly outcome:
  * the longest error description.
  */
 const REJECTION_PARTS = 32;
-/** Members compare state hashes this long after a change, times the state's size in MB, so that hashing stays cheap. */
+/**
+ * The delay between a change and the next comparison of state hashes among members, for each MB of state. It grows with
+ * the state, so that hashing stays cheap.
+ */
 const COMPARE_MS = 1_000;
 
 /**

@@ -11,7 +11,7 @@ const BACK_OFF = { firstMs: 4, mostMs: 250 };
 /** Retryable errors that are not retried here, because they last until an operator acts. */
 const LASTING = new Set(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_LEFT"]);
 
-/** One call, from its first attempt to its end. Its methods do nothing after that. */
+/** One call, from its first attempt to its end. Once the call has ended, its methods do nothing. */
 export interface Call {
   readonly isOpen: boolean;
   /** Whether an attempt may have been executed. If so, a failure of the call is reported as an unknown outcome. */

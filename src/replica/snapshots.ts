@@ -24,7 +24,7 @@ const RECORD = { fragment: 0, lastFragment: 1, whole: 2 };
 /** Encoded data is split into fragments of this size, because one string can exceed the size of a snapshot record. */
 const FRAGMENT_BYTES = 256 * 1024;
 
-/** The user's state, and its way into and out of a snapshot. */
+/** Holds the user's state, writes it to snapshots, and restores it from them. */
 export class UserTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly size = 1;

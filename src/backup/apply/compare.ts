@@ -11,7 +11,10 @@ export interface Sides {
   readonly wanted: KeyState | null;
 }
 
-/** Joins two sorted lists of keys, and calls `each` for every key. Resolves with the source of each list. */
+/**
+ * Merge-joins two sorted lists of keys, and calls `each` for every key in either. Resolves with each list's `Source`:
+ * the revision at which it was read.
+ */
 export async function sideBySide(
   nowKeys: Keys,
   wantedKeys: Keys,
@@ -32,7 +35,8 @@ export async function sideBySide(
     }
     return { now: now.value, wanted: wanted.value };
   } finally {
-    // Close the files of an unfinished list. Node.js ends the process if it has to collect an open one.
+    // Finish both generators, so that they close their files after an error too. Node.js ends the process if it garbage
+    // collects an open file handle.
     await Promise.all([nowKeys.return({ revision: 0 }), wantedKeys.return({ revision: 0 })]);
   }
 }
@@ -40,8 +44,8 @@ export async function sideBySide(
 /** The write that makes the two sides equal. Null if they are, or if the key must be skipped. */
 export function editOf({ key, now, wanted }: Sides, skipped: Skipped): Edit | null {
   if (isSameValue(now?.value, wanted?.value) && now?.leased === wanted?.leased) return null;
-  // A lock that came back without its lease would never expire, and an older record of a scheduled job would make the
-  // job run again.
+  // Skip leased keys and synod's own keys. A lock that came back without its lease would never expire, and an older
+  // record of a scheduled job would make the job run again.
   if (now?.leased !== true && wanted?.leased !== true && !isOwnKey(key))
     return { key, before: now?.value, after: wanted?.value, modRevision: now?.modRevision ?? 0 };
   skipped.add(LEASED, key);

@@ -8,17 +8,20 @@ import { printableJson } from "../../base/text/printable.ts";
 import { keyBytes } from "../../client/values/key-text.ts";
 import { isDenied, type KeyDirectory } from "./key-directory.ts";
 
-/** Has the copies of other files, each below the start of its hash, so that none replaces another. */
+/**
+ * The subdirectory for copies of files that a key has overwritten, but that synod did not write. Each copy goes into a
+ * directory named after its hash, so that one copy never replaces another.
+ */
 const REPLACED = ".synod-replaced";
 
 const digestOf = (content: Uint8Array): string => hash("sha256", content);
 
 /**
- * Makes a directory equal to a mirror, and returns a message for each file where that fails or surprises. It is
- * synchronous, so that the directory gets the keys of one revision.
+ * Updates a directory to have one file for each key of `mirror`. Returns warnings, such as for a file that could not be
+ * written. It is synchronous, so that the directory gets the keys of one revision.
  *
- * A list in the directory has the hash of each file that was written, also by an earlier process. Any other file is
- * never deleted, and is copied before a key replaces it.
+ * A JSON file in the directory lists the hash of each file that synod wrote, in this process or an earlier one. Any
+ * other file is never deleted, and is copied to `REPLACED` before a key overwrites it.
  */
 export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, Uint8Array>): string[] {
   const messages: string[] = [];
@@ -55,7 +58,8 @@ export function updateCopy(directory: KeyDirectory, mirror: ReadonlyMap<string, 
       outdated.set(name, value);
     });
   const saveList = (): unknown => directory.write(list, Buffer.from(JSON.stringify(Object.fromEntries(written))));
-  // List a file with both contents before it is written, because this process can be killed at any point.
+  // Save both the old and the new hash of each file before writing it. If this process is killed in between, the next
+  // one recognizes either content as synod's own.
   saveList();
   for (const [name, value] of outdated)
     attempt(() => {

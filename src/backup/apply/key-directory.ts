@@ -78,8 +78,8 @@ export class KeyDirectory {
   }
 
   /**
-   * The names of everything but directories, sorted as their keys are. It does not look into a hidden directory. With
-   * `skipsOdd`, it leaves out forbidden directories and names that are not UTF-8, instead of failing.
+   * The relative paths of all files, in key order. A hidden directory is listed by name, without its contents. With
+   * `skipsOdd`, directories that we may not read and names that are not UTF-8 are skipped instead of causing an error.
    */
   names({ skipsOdd = false } = {}): string[] {
     const entriesOf = (parent: string): fs.Dirent<Buffer>[] => {
@@ -102,7 +102,7 @@ export class KeyDirectory {
     return names.sort(Buffer.compare).map(String);
   }
 
-  /** A sentence about the files that are neither hidden nor `known`, if there are any. */
+  /** A warning that names the files which are neither hidden nor `known`. Empty if there are no such files. */
   others(known: Pick<ReadonlySet<string>, "has">): string[] {
     const names = this.names({ skipsOdd: true }).filter((name) => !known.has(name) && !this.isHidden(this.keyOf(name)));
     const first = names.slice(0, NAMED_FILES).map((name) => printableJson(name));
@@ -149,8 +149,8 @@ export class KeyDirectory {
   }
 
   /**
-   * Writes a file in one step, unless it has this content already. It keeps its permissions. Returns whether that
-   * replaced another content.
+   * Writes a file atomically, unless it already has this content. An existing file keeps its permissions. Returns true
+   * if an existing file was overwritten, and false if the file is new or unchanged.
    */
   write(name: string, content: Uint8Array): boolean {
     const [found, path] = [this.check(name), join(this.root, name)];

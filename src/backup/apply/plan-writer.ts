@@ -14,19 +14,22 @@ import type { Edit, Plan } from "./plan.ts";
  */
 const PASSES = ["delete", "shrink", "grow"] as const;
 
-/** The rest of a message is for the guard and the session. */
+/** The most bytes of edits in one transaction. It leaves room in the message for lock guards and the session. */
 const MAX_BYTES = LIMITS.messageBytes.value - 64 * 1024;
-/** The nested transaction for a key with a TTL counts as this many steps toward their limit. */
+/** A key with a TTL is written in a nested transaction, which counts as this many steps toward `branchSteps`. */
 const TTL_STEPS = 2;
 
-/** Groups keys into the largest batches that fit into one transaction each, under this many `guards`. */
+/**
+ * Groups edits into the largest batches that fit into one transaction each. `guards` is the number of lock guards that
+ * each transaction must have room for.
+ */
 export async function* inBatches<T extends Partial<Edit> & Pick<Edit, "key">>(
   edits: AsyncIterable<T>,
   guards = 0,
 ): AsyncGenerator<T[], void> {
   let [batch, bytes, nested] = [[] as T[], 0, 0];
   for await (const edit of edits) {
-    // The conditions and the step name a key up to five times.
+    // Count the key five times, because an edit's conditions and its write can repeat the key that often.
     const size = 5 * (edit.key.length + 16) + (edit.after?.length ?? 0);
     const own = comesAndGoes(edit) ? TTL_STEPS : 0;
     const fits = batch.length + guards + Math.max(nested, own) < LIMITS.branchSteps.value && bytes + size <= MAX_BYTES;
@@ -100,12 +103,16 @@ export class PlanWriter {
     const refused = batch.filter((_, index) => results[index]?.type === "transaction" && !results[index].succeeded);
     this.written += batch.length - refused.length;
     this.revision = revision;
-    // A key with a TTL may have expired or appeared. If it fails again, it has become permanent or got a granted lease.
+    // Retry the edits of keys with a TTL once, because such a key may have expired or appeared since the comparison. An
+    // edit that is refused again is skipped: its key has become permanent, or has got a granted lease.
     if (refused.length > 0 && !isSecondTry) await this.#write(refused, true);
   }
 }
 
-/** A key with a TTL may be rewritten all the time, so its revision is no condition. */
+/**
+ * Whether the key has a TTL or, if it is absent, will get one. Such a key may be rewritten all the time, so its edit
+ * does not require an unchanged revision.
+ */
 function comesAndGoes({ before, leftMs, ttlMs }: Partial<Edit>): boolean {
   return (before === undefined ? ttlMs : leftMs) !== undefined;
 }

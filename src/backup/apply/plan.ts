@@ -11,14 +11,14 @@ const CHUNK_BYTES = 256 * 1024;
 /** About what an edit takes in memory, beside its key and values. */
 const EDIT_BYTES = 200;
 
-/** A write to one key. A side without a value means that the key does not exist. */
+/** A write to one key. `before` is undefined if the write creates the key, and `after` if it deletes the key. */
 export interface Edit {
   readonly key: Uint8Array;
   readonly before: Uint8Array | undefined;
   readonly after: Uint8Array | undefined;
   /** The key's revision when it was compared, or 0 if it did not exist. */
   readonly modRevision: number;
-  /** The time that the key had left, and the TTL that it gets. */
+  /** `leftMs` is the key's remaining TTL when it was compared, and `ttlMs` the TTL that this write gives it. */
   readonly leftMs?: number | undefined;
   readonly ttlMs?: number | undefined;
 }
@@ -35,7 +35,10 @@ export function isSameValue(a: Uint8Array | undefined, b: Uint8Array | undefined
   return a === undefined || b === undefined ? a === b : Buffer.compare(a, b) === 0;
 }
 
-/** The edits that a comparison has found. They are shown and written from here, so that both see the same bytes. */
+/**
+ * The edits that a comparison has found. Both the displayed diff and the writes come from this one copy, so the user
+ * sees exactly what is written.
+ */
 export class Plan implements AsyncDisposable {
   readonly counts: Record<Kind, number> = { create: 0, change: 0, delete: 0 };
   /** Serialized edits, or their place in the file. */
@@ -47,7 +50,10 @@ export class Plan implements AsyncDisposable {
   #fileBytes = 0;
   #file: FileHandle | undefined;
 
-  /** A large plan goes to a file in `directory`. The container image sets the variable, as only its volume is writable. */
+  /**
+   * A large plan spills to a file in `directory`. The container image sets `SYNOD_REVERT_DIR`, because only its volume
+   * is writable.
+   */
   constructor(directory = process.env["SYNOD_REVERT_DIR"]) {
     this.#directory = directory;
   }

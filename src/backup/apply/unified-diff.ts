@@ -4,7 +4,7 @@ import { reveal } from "../../base/text/byte-text.ts";
 import { count, showBytes } from "../../base/text/printable.ts";
 import { type Edit, isSameValue } from "./plan.ts";
 
-/** With more changed lines, a value is shown as replaced whole. The search takes time in the square of this. */
+/** If more lines of a value have changed, its diff replaces the whole value. Diffing time is quadratic in this. */
 const MAX_EDITS = 500;
 
 /** The two header lines of an edit's diff, and its other lines. Invisible characters but the tab are escaped. */

@@ -73,7 +73,10 @@ export async function choosePoint(catalog: Catalog, point: Point): Promise<Chose
   return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].timeline)?.rules };
 }
 
-/** The ends of the ranges before a point, oldest first, that reach to `sinceMs`. Those of ancestors count too. */
+/**
+ * One restore point at the end of each contiguous range before the given point, oldest first, including the ranges of
+ * ancestor timelines. Ranges that ended before `sinceMs` are left out.
+ */
 export function earlierEnds(
   catalog: Catalog,
   { timeline: newest, lastSlot }: ChosenPoint,

@@ -12,7 +12,10 @@ import { loggedAt, readSegment } from "./log-segment.ts";
  */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
 
-/** The name of the empty file that voids what a restore has recorded, because the older cluster still served. */
+/**
+ * The name of the empty file that cancels a restore's record of succession. It is written if the older cluster still
+ * serves after the restore; see `recordOutlived`.
+ */
 function outlivedName({ successor, other }: Succession): string {
   return `${other}-outlived-${successor}.alive`;
 }
@@ -174,7 +177,7 @@ export function withoutClusterOption({ message }: SynodError): string {
   return message.replace(CHOOSE_ONE, "Its timelines");
 }
 
-/** The error for a place in which no archiver has stored anything. */
+/** The error for a directory or other location that is empty, or has no files that this release's archiver wrote. */
 export function noArchive({ store, names }: Catalog): SynodError {
   const instead = `has nothing that an archiver of this release wrote, but it has ${names[0]}. Name a backup or an archive`;
   return noRestorePoint(`${store.locate("")} ${names.length === 0 ? "is empty" : instead}.`);

@@ -40,7 +40,10 @@ function findMissing(previous: number | undefined, from: number, start: ArchiveF
   return archived > previous ? `the files for slots ${previous + 1} to ${archived}` : null;
 }
 
-/** Two files whose names cannot belong to one timeline. A replay finds the contradictions that names do not show. */
+/**
+ * Finds two files that cannot belong to one timeline, by their names alone: their checksums differ at the same slot, or
+ * the revision goes back. Null if there are none. Only a replay finds other contradictions.
+ */
 export function findContradiction(ranges: readonly ContiguousRange[]): readonly [ArchiveFile, ArchiveFile] | null {
   let last: ArchiveFile | undefined;
   for (const file of ranges.flatMap(({ files }) => files)) {

@@ -62,8 +62,9 @@ export class Scrubber {
   }
 
   /**
-   * Reads a timeline's newest full backup until that has once succeeded, and then the needed file at which the scrubber
-   * is stuck. Returns the error if the file is unreadable, or if it is a backup that was never intact.
+   * Checks that the files needed for a restore are readable, reading at most one for each call. That is the newest full
+   * backup until it has been found intact once, and afterwards any needed file at which the scrubber is stuck. Returns
+   * an error if that file is unreadable, or if the new backup is corrupt, and otherwise undefined.
    */
   async unreadableAmong(store: BackupStore, files: readonly ArchiveFile[]): Promise<unknown> {
     const newest = files.findLast(isBackup);

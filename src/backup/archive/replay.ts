@@ -16,7 +16,10 @@ const RECLAIM_STEPS = 1_024;
 /** How many full backups a restore tries as the starting point of its replay, newest first. */
 const MAX_BASES = 2;
 
-/** Follows the replay of each range, which then starts at its last full backup before `sinceMs`, or else its first. */
+/**
+ * An observer of each state in a replay. With one, the replay of a contiguous range starts at the last full backup
+ * before `sinceMs`, or at the range's first full backup if none is that old.
+ */
 export interface Follower {
   readonly sinceMs: number;
   /** Called with the state of the full backup, and after each entry. */

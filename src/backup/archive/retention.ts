@@ -5,7 +5,7 @@ import type { Catalog } from "./catalog.ts";
 
 const RECORD = /^\d{1,18}\.retention$/;
 
-/** In milliseconds; 0 if there is no record. */
+/** The longest retention that the archive has recorded, in milliseconds; 0 if there is no record. */
 export function recordedRetention({ names }: Catalog): number {
   return Math.max(0, ...names.filter((name) => RECORD.test(name)).map((name) => Number.parseInt(name)));
 }

@@ -47,7 +47,7 @@ export function pairLine({ key, value, ...more }: KeyLine): string {
 }
 
 export function endLine({ exportedKeys, ...rest }: End): string {
-  // Runbooks find this line by its start.
+  // Keep `exportedKeys` as the first field, because the runbooks grep for a line that starts with it.
   return `${JSON.stringify({ exportedKeys, ...rest })}\n`;
 }
 

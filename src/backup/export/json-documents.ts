@@ -1,12 +1,12 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 
-/** synod's export has a document for each key, but those of Consul and etcd have one for all. */
+/** The size limit of one JSON document. It is large because Consul and etcd export all keys in a single document. */
 const MAX_DOCUMENT_MIB = 128;
 
 export interface Document {
   readonly value: unknown;
-  /** The line in which it begins. */
+  /** The number of the line on which the document begins. */
   readonly line: number;
 }
 

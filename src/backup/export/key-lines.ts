@@ -3,7 +3,10 @@ import { MIN_TTL_MS } from "../../base/limits.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
 import type { Pair } from "./format.ts";
 
-/** The remaining time of each record: Infinity if it has become permanent, and null if its lease is granted or gone. */
+/**
+ * Reads the remaining TTL of each key, in milliseconds. It is Infinity if the key has become permanent since it was
+ * read, and null if the key now has a granted lease, or its lease has ended.
+ */
 export type ReadTtls = (items: readonly RangeItem[]) => Promise<readonly (number | null)[]>;
 
 /** Turns a page of records into the lines of an export. */

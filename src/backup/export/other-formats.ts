@@ -52,7 +52,8 @@ const etcdEntry = object<{ key: Buffer; value?: Buffer; [other: string]: unknown
 function etcdExport({ kvs = [], more }: Readonly<Record<string, unknown>>): OtherPair[] {
   if (more === true) throw badRequest("It is incomplete: etcd had more keys. Run `etcdctl get` without --limit.");
   const entries = listOf(etcdEntry)(kvs, "kvs");
-  // etcd leaves out an empty value, so one entry does not show whether the values were asked for.
+  // Detect `--keys-only` by the absence of all values. One entry without a value proves nothing, because etcd also
+  // omits empty values.
   if (entries.length > 0 && !entries.some((entry) => "value" in entry))
     throw badRequest(
       "No key has a value. Run `etcdctl get` without --keys-only. If all values are empty, add a key that has one.",

@@ -137,7 +137,8 @@ export function comparedIn({ ends }: SeenArchive): SeenArchive {
 }
 
 /**
- * Writes a complete data directory with an old member's state. Its ballots start above every round that it has seen.
+ * Writes a complete data directory for a new cluster that starts with an old member's state. The new member's ballots
+ * start above every round that the old one has seen.
  */
 export async function writeSuccessor(
   { path, state, bootstrap, handle, identity, round }: DirectoryContents,

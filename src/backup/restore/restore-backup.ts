@@ -23,7 +23,8 @@ import { formatPeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 
 export interface RestoreOptions extends NewClusterOptions, Pick<SoleMember, "name" | "address"> {
   /**
-   * The state to restore. Without `facts`, it is empty (`isNew`), or imported from etcd with its revisions and leases.
+   * The state to restore. Only a synod backup has `facts`. Otherwise the state is either empty (`isNew`), or imported
+   * from etcd, in which case it keeps its revisions and leases.
    */
   readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
   /** The data directory. It must not have any data. */

@@ -30,7 +30,10 @@ export interface RestoreOptions extends NewMember {
   readonly keepRules: (rules: NonNullable<BackupFacts["rules"]>) => unknown;
 }
 
-/** Writes a member's data directory from the backup at `location`. Null if an empty archive gave an empty cluster. */
+/**
+ * Writes a member's data directory from the backup or archive at `location`, and returns the backup that it read. If
+ * the archive is empty and `allowEmpty` is set, it creates a cluster without keys instead, and returns null.
+ */
 export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
   const { data, point, allowEmpty, keepRules } = options;
   // Check the directory first, so that a refused restore neither replays for minutes, nor changes the access rules of a

@@ -5,11 +5,11 @@ import { candidatesOf, describeTimeline, leftOutBy, standingOf } from "../archiv
 import { choosePoint, hasOptions, type Point } from "../archive/choose-point.ts";
 
 /**
- * A manifest can still name the point or the file of an earlier restore. To restore that again would leave out all that
- * the cluster has archived since, and nobody is there to ask.
+ * Guards against a stale `spec.restoreFrom`, which still names the point or the file of an earlier restore. Restoring
+ * that again would lose all that the cluster has archived since, and a job cannot ask anyone to confirm.
  *
- * So this throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the restore would leave out a timeline of the cluster's own
- * `archive`. An empty point means a source outside that archive. Also throws any error from the store.
+ * Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the restore would leave out a timeline of the cluster's own `archive`. An
+ * empty `point` means that the source is outside that archive. Also throws any error from the store.
  */
 export async function refuseStaleRestore(archive: string, point: Point): Promise<void> {
   if (await isEmptyArchive(archive)) return;

@@ -36,7 +36,8 @@ export async function archivedWrites(
       const isRecent = ((record ?? deletion)?.timeMs ?? state.loggedAtMs) >= sinceMs;
       if (isRecent && revision <= last && includesKey(range, key) && !isOwnKey(key)) log.add(change);
     }
-    // Hold the next changes, because one entry can make changes and compact them.
+    // Protect the coming changes from compaction until we have read them, because a single log entry can both make
+    // changes and compact them.
     state.history.holdFrom(state.revision + 1);
     if (first > last) return;
     if (span?.last === first - 1) span.last = last;

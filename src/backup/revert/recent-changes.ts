@@ -19,7 +19,10 @@ export interface Selection {
   readonly sinceMs: number;
 }
 
-/** The writes from revision `first` on, or from a later one if that is compacted. The result says which. */
+/**
+ * Lists the writes to a range from revision `first` on. If that revision is compacted, the list starts at the oldest
+ * one that remains. The result's `first` is the revision at which it really starts.
+ */
 export async function recentChanges(
   client: RawClient,
   { range, limit }: Selection,
@@ -43,7 +46,10 @@ export async function recentChanges(
   }
 }
 
-/** The last writes before revision `before`, as far as the versions that were current at `oldest` still tell them. */
+/**
+ * Lists what is still known of the compacted writes before revision `before`: the last write to each key that existed
+ * at revision `oldest`. Deletions and previous values are lost.
+ */
 export async function survivingWrites(
   client: RawClient,
   { range, limit, sinceMs }: Selection,

@@ -24,7 +24,7 @@ export class RevertDirectory implements AsyncDisposable {
     );
     await writing(`to ${parent} (see --directory)`, async () => {
       await clientFiles.makeDirectory(directory.path);
-      // The values may be secrets, and the working directory is often a Git repository.
+      // Make Git ignore this directory, because the values may be secrets, and it is often inside a repository.
       await writeFile(join(directory.path, GIT_IGNORE), "*\n");
       for (const path of await directory.#files(/\.tmp$/)) await rm(path, { force: true });
     });

@@ -28,7 +28,7 @@ export async function revisionAt(client: Pick<RawClient, "read">, range: KeyRang
   return lastEarlier;
 }
 
-/** Says how far back the history goes. */
+/** Describes how far back the cluster's history goes, for a message. */
 export function reachOf({ oldest, firstMs }: Pick<HistorySurvey, "oldest" | "firstMs">): string {
   const noTime = "no write in it has a time. If new ones get none, `synod status` says why";
   return `It begins at revision ${oldest}, and ${firstMs === undefined ? noTime : `its first time is ${timeText(firstMs)}`}.`;

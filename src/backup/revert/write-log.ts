@@ -10,12 +10,12 @@ const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 12 };
 /** One revision, described for people. */
 export interface LoggedWrite {
   readonly revision: number;
-  /** How much it has deleted and overwritten, of the keys that a revert can put back. */
+  /** A score for how much this write deleted or overwrote. Only keys that a revert can put back count. */
   readonly harm: number;
   readonly text: string;
 }
 
-/** Some of the writes to a range, oldest first, and the number of all. */
+/** A selection of the writes to a range, oldest first, and the total number of writes. */
 export interface Writes {
   readonly total: number;
   readonly shown: readonly LoggedWrite[];
@@ -52,13 +52,13 @@ export class WriteLog {
   readonly #isPartial: boolean;
   #kept: Summary[] = [];
 
-  /** With `isPartial`, it gets only some changes of each revision. */
+  /** `isPartial` says that the caller may add only some of each revision's changes. */
   constructor(limit: number, isPartial = false) {
     this.#limit = limit;
     this.#isPartial = isPartial;
   }
 
-  /** Copies what it keeps. */
+  /** Records a change. It copies the key and the values that it keeps. */
   add({ key, revision, record, previous, deletion }: Change): void {
     if (this.#kept.at(-1)?.revision !== revision) this.#begin(revision, record ?? deletion ?? {});
     const write = this.#kept.at(-1) as Summary;
@@ -121,7 +121,7 @@ function linesOf({ effect, before, after }: ShownChange): string[] {
   return rows === null ? [`(${before.length} → ${after.length} bytes, too different to compare)`] : firstLines(rows);
 }
 
-/** The first rows of each kind, so that many removed ones do not hide the added ones. */
+/** Shortens a diff to its first rows of each kind, so that many removed rows do not hide the added ones. */
 function firstLines(rows: readonly Row[]): string[] {
   const shown = new Set(
     [...Map.groupBy(rows, ({ kind }) => kind).values()].flatMap((all) => all.slice(0, SHOWN.lines)),

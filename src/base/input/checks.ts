@@ -15,7 +15,7 @@ export interface Check<T> {
 /** One check for each field of `T`. So the compiler asks for a check when `T` gets a new field. */
 export type Fields<T> = { readonly [Name in keyof Required<T>]: Check<T[Name]> };
 
-/** How much of an unknown name an error repeats. */
+/** An error message quotes at most this many characters of an unknown name. */
 const MAX_NAME_LENGTH = 64;
 
 export function badRequest(message: string): SynodError {
@@ -175,8 +175,8 @@ export function object<T>(fields: Fields<T>, required: readonly NoInfer<keyof T 
 }
 
 /**
- * An object that synod wrote, such as a response or a file. It has all fields but the `optional` ones. A later release
- * may add more, which the copy leaves out.
+ * Checks an object that synod wrote, such as a response or a file. All fields are required except the `optional` ones.
+ * Unknown fields are dropped from the returned copy instead of refused, because a later release may add some.
  */
 export function shape<T>(fields: Fields<T>, optional: readonly NoInfer<keyof T>[] = []): Check<T> {
   const required = (Object.keys(fields) as (keyof T & string)[]).filter((name) => !optional.includes(name));

@@ -1,4 +1,4 @@
-// A job on Kubernetes reports through its termination message: JSON, gzip, base64.
+// A job on Kubernetes reports its result in its container's termination message, as gzipped JSON in base64.
 import { gunzipSync, gzipSync } from "node:zlib";
 import { SynodError } from "../errors/synod-error.ts";
 

@@ -1,4 +1,5 @@
-// Keys and values come as byte strings, with one character for each byte. Anybody with write access chooses them.
+// Shows keys and values as text. They arrive as byte strings, with one character for each byte. They are untrusted,
+// because anybody with write access chooses them.
 
 /** Characters that are invisible, look like a space, or change the direction of other text. */
 const HIDDEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
@@ -21,7 +22,7 @@ export function hexOf(byte: string): string {
   return byte.charCodeAt(0).toString(16).padStart(2, "0");
 }
 
-/** Decodes UTF-8. In other data, it escapes all bytes outside ASCII. */
+/** Decodes a byte string as UTF-8. If it is not valid UTF-8, escapes each non-ASCII byte as `\xNN` instead. */
 export function textOf(bytes: string): string {
   return decode(bytes) ?? bytes.replace(/[\x80-\xff]/g, (byte) => `\\x${hexOf(byte)}`);
 }

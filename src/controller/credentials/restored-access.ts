@@ -37,7 +37,7 @@ function readCopy(copy: string): readonly AccessRuleSpec[] {
   }
 }
 
-/** Checks the access rules of a backup. */
+/** Validates the access rules of a backup, and returns those that apply on Kubernetes. Throws if they are invalid. */
 export function rulesOnKubernetes(rules: unknown): readonly AccessRuleSpec[] {
   const file = parseAccessFile(JSON.stringify({ clients: "Require", rules }));
   // Drop the rules for static tokens, which clusters on Kubernetes do not have.

@@ -10,7 +10,10 @@ export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
 
 /** Storing or sending this many bytes weighs one unit. */
 export const BYTES_PER_WEIGHT = 64;
-/** A command below this size gets no weight for its size, so it is paced like an ordinary write. */
+/**
+ * Below this size, a command's bytes add nothing to its weight (estimated cost), so the leader paces it like an
+ * ordinary write.
+ */
 const FREE_BYTES = 64 * 1024;
 
 /** The weight that a command has because of its size: members must store its bytes before a later write can commit. */

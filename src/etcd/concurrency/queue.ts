@@ -71,8 +71,9 @@ export function ifQueued(context: CallContext, contender: Contender, operation: 
 }
 
 /**
- * Leaves the queue, unless the caller has repeated its call. This write can be slow, and must not delete a key with
- * which the repeat holds the lock. A call that found the key may itself be the late one, so it spares a holder too.
+ * Deletes the contender's key after its call was abandoned, unless a retry of that call has written the key since. This
+ * delete can be slow, and must not remove a key with which the retry holds the lock. If this call found the key instead
+ * of creating it, it may itself be a late duplicate, so it also keeps a key that is first in the queue.
  */
 async function giveUp(
   context: CallContext,
@@ -89,7 +90,10 @@ async function giveUp(
   });
 }
 
-/** Writes the key even if it has this value already, which tells `giveUp` of a repeated call. */
+/**
+ * Puts the contender's key in the queue. It writes even if the value is unchanged, because the new mod revision tells
+ * `giveUp` of an earlier call that the client has retried.
+ */
 async function join(
   context: CallContext,
   queue: KeyRange,

@@ -45,7 +45,10 @@ export async function range(request: RangeRequest, context: CallContext): Promis
   return query.revision === 0 ? response.catch(retryIfCompacted) : response;
 }
 
-/** A range in several responses, which merge to that of `range`. Only the last has the header, `more` and `count`. */
+/**
+ * Streams a range as several responses, which together equal the single response of `range`. Only the last has the
+ * header, `more` and `count`.
+ */
 export async function* rangeStream(request: RangeRequest, context: CallContext): AsyncIterable<object> {
   const query = toRange(request);
   if (query.order !== undefined && request.sort_order !== 0)
@@ -152,7 +155,10 @@ async function* partsOf(
   yield [tail];
 }
 
-/** Turns "compacted" into `UNAVAILABLE`, which clients retry. A read of the newest revision expects no "compacted". */
+/**
+ * Turns `SYNOD_ERR_COMPACTED` into `UNAVAILABLE`, which clients retry. A client that asked for the newest revision does
+ * not expect a compaction error.
+ */
 function retryIfCompacted(error: unknown): never {
   if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
   throw new EtcdError(Code.unavailable, "A compaction overtook this read. Try again.");

@@ -46,8 +46,9 @@ export class AttributesReconciler {
   }
 
   /**
-   * Whether this member is still joining, and so must refuse clients. A member that was added as a voter joins until it
-   * votes, because scripts assume that a member which serves also counts toward the quorum.
+   * Whether this member is still joining, and so must refuse clients. A member that was added as a voter starts as a
+   * learner, and counts as joining until it is promoted, because scripts assume that a member which serves also counts
+   * toward the quorum.
    */
   get isJoining(): boolean {
     if (this.#isPublished) return false;

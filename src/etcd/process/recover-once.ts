@@ -21,7 +21,8 @@ export interface RecoveryParts {
 export type Recovery = (parts: RecoveryParts) => Promise<void>;
 
 /**
- * Runs the recovery of `--force-new-cluster`, unless the last start had that flag too: the cluster may have regrown.
+ * Runs the recovery of `--force-new-cluster`, unless the last start had that flag too. The flag was then probably left
+ * in place by mistake, and a second recovery would drop the members that have joined since.
  */
 export async function recoverOnce(recovery: Recovery, parts: RecoveryParts): Promise<void> {
   if (await hadFlag(parts.fileSystem, parts.directory)) parts.log.warn(FORGOTTEN);

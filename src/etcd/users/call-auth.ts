@@ -59,7 +59,7 @@ export class CallAuth {
     return typeof permissions === "string" && this.token !== "" ? "invalidToken" : permissions;
   }
 
-  /** Null if the user may read every possible key of the range. */
+  /** Returns the reason to deny a read of `range`, or null if the user may read every possible key in it. */
   checkRange(range: KeyRange): Reason | null {
     const { permissions } = this;
     if (typeof permissions === "string") return permissions;
@@ -77,7 +77,7 @@ export class CallAuth {
     return query.type === "range" ? this.checkRange(query) : null;
   }
 
-  /** Null if the user may see the result of a query. */
+  /** Returns the reason to withhold a query's result from the user, or null if the user may see it. */
   checkResult(query: Query, result: QueryResult): Reason | null {
     if (query.type === "range") return this.checkRange(query);
     const { permissions } = this;

@@ -36,7 +36,7 @@ async function readKeys(
   publicFile: string | undefined,
 ): Promise<Pick<JwtSettings, "signingKey" | "verifyingKey">> {
   if (algorithm.startsWith("HS")) {
-    // This file is no text: as in etcd, each of its bytes is part of the key.
+    // Read the secret as raw bytes and do not trim it. As in etcd, even a final newline is part of the key.
     const secret = privateFile === undefined ? null : await readFile(privateFile);
     if (secret === null || secret.toString().trim() === "") throw new Error("priv-key is missing or empty");
     return { signingKey: createSecretKey(secret), verifyingKey: createSecretKey(secret) };

@@ -31,7 +31,10 @@ interface Applied {
 
 export type AppliedPassword = SavedDocument<Applied>;
 
-/** With `joinsEmpty`, records that the member's password must not replace that of the cluster which it joins. */
+/**
+ * Loads the record of the root password that this member last applied. `joinsEmpty` is for a member that joins a
+ * cluster without data. It saves an empty record, so that the member's password does not replace the cluster's.
+ */
 export async function loadAppliedPassword(
   disk: FileSystem,
   data: string,
@@ -75,7 +78,7 @@ export class RootPassword {
   #isInForce = false;
   /** The last password that this process has applied. */
   #applied: string | null = null;
-  /** The hash of root's password after the replay. It stands in for `seen` if the member has no record. */
+  /** The hash of root's password after the WAL replay. It is used in place of `Applied.seen` if no record is saved. */
   #hashAtStart = "";
   /** The last comparison of a password with root's, because bcrypt is too slow to repeat it every second. */
   #compared = { password: "", hash: "", matches: false };
@@ -86,7 +89,8 @@ export class RootPassword {
     this.#read = read;
     const onFault = (error: unknown): void => member.host.onFault(error, "root password");
     const stopReloading = reloadFiles(() => this.apply(), onFault);
-    // The first member of a restored cluster replaces the backup's password at once, because the others keep it.
+    // Also apply the password as soon as there is a leader. The first member of a restored cluster must replace the
+    // backup's password, because members that join later keep the password that they find.
     const unfollow = member.host.service.events(({ type }) => type === "leaderReady" && this.apply().catch(onFault));
     this.close = () => [stopReloading, unfollow].forEach((stop) => stop());
   }
@@ -144,7 +148,7 @@ export class RootPassword {
     this.#report((await this.#matches(password)) ? host.appliedPassword.problem : STALE);
   }
 
-  /** Whether this member missed the last change of root's password, so that its own may be an earlier one. */
+  /** Whether root's password changed while this member was down, so that its configured password may be outdated. */
   get #wasAway(): boolean {
     const { value } = this.#member.host.appliedPassword;
     if (this.#applied !== null) return false;

@@ -3,15 +3,15 @@ import type { Job } from "../../net/scheduler/job.ts";
 import { type Leave, Seats } from "../../net/scheduler/seats.ts";
 import { etcdError } from "../errors.ts";
 
-/** The call that needs the work. A `CallContext` is one. */
+/** The call on whose behalf a task is queued, such as a `CallContext`. */
 export interface Asker {
   readonly job: Job;
   readonly signal: AbortSignal;
 }
 
 /**
- * Runs work for the thread pool one at a time, so that unauthenticated clients cannot fill the pool. Connections take
- * turns.
+ * Runs tasks that use Node's thread pool, such as bcrypt, one at a time, so that unauthenticated clients cannot fill
+ * the pool. Connections are served round-robin.
  */
 export class ThreadPoolQueue {
   readonly #seats: Seats;

@@ -13,11 +13,11 @@ interface LoginCall extends Asker {
 
 /** One kind of token, as etcd's `--auth-token` chooses it. */
 export interface Tokens {
-  /** Returns a token for an etcd principal whose password is checked. */
+  /** Issues a login token for `principal`. The caller must already have verified the password. */
   issue(principal: EtcdPrincipal, context: LoginCall): Promise<string>;
   /** Null if the token is unknown or has expired. */
   principalOf(token: string, state: Pick<StoreState, "tokens">): EtcdPrincipal | null;
-  /** Makes a token known to `principalOf`, if its signature is good. */
+  /** Verifies a signed token. If its signature is valid, `principalOf` recognizes the token from then on. */
   verify?(token: string, asker: Asker): Promise<void>;
 }
 

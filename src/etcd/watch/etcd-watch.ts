@@ -165,7 +165,10 @@ export class EtcdWatch implements WatchReader {
   }
 }
 
-/** Drops previous values at the compacted `revision`, as etcd does. Kubernetes detects a too old watch by that. */
+/**
+ * Drops the previous values of the changes at the compaction `revision`, as etcd does. Kubernetes takes a missing
+ * previous value as the sign that its watch is too old.
+ */
 function withoutPreviousAt(revision: number, changes: readonly Change[]): readonly Change[] {
   if (changes[0]?.revision !== revision) return changes;
   return changes.map((change) => (change.revision === revision ? { ...change, previous: null } : change));

@@ -23,7 +23,10 @@ export interface ScheduledQueue {
   usedMs: number;
   /** The flow in which this queue last waited. `usedMs` is comparable only with other queues of that flow. */
   queuedIn: Flow | null;
-  /** For how many more time slices the queue may be throttled, because it did expensive work; see `markAsHeavy`. */
+  /**
+   * The number of time slices for which this queue still counts as heavy, and so may be throttled. `markAsHeavy` sets
+   * it after expensive work.
+   */
   heavySlices: number;
 }
 

@@ -28,7 +28,7 @@ const SKEW_MS = 200;
 /** The timeout of a simulated call. It outlasts most faults, but frees a client whose member stays cut off. */
 const TIMEOUT = { timeoutMs: 4_000 };
 
-/** Runs the user's machine and the calls of a replica in each simulated process, and holds them to the model. */
+/** Runs the user's machine and a replica's calls in each simulated process, and checks them against the `Model`. */
 export class Replicas implements Program<Member<UserState>> {
   /** The calls without an outcome so far. */
   open = 0;

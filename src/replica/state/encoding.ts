@@ -83,7 +83,7 @@ export class Encoder {
   }
 }
 
-/** Decodes a series of values from the steps of their encoders. */
+/** Decodes a series of values from the pieces that `Encoder` wrote for them. */
 export class Decoder {
   readonly values: unknown[] = [];
   /** The estimated memory size of `values` in bytes, as `weigh` would compute it. */

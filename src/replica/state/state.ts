@@ -10,7 +10,11 @@ import { Tree } from "./tree.ts";
 /** How much of the state to encode in one step. It takes about a millisecond (rule 26, bounded work). */
 const STEP_BYTES = bound("plainDataStepBytes", 32 * 1024);
 
-/** Encodes plain data, as `copy` returns it, in pieces. They share a buffer, so each is valid only until the next. */
+/**
+ * Encodes plain data (the output of `copy`) in pieces of about `STEP_BYTES`. The pieces share a buffer, so each is
+ * valid only until the next. If the data changes between pieces, `before` must hold the original contents of each
+ * changed container.
+ */
 export function* piecesOf(value: unknown, before?: ReadonlyMap<unknown, Contents>): Generator<Uint8Array> {
   const [encoder, writer] = [new Encoder(value, before), new ByteWriter()];
   while (!encoder.write(writer.reset(), STEP_BYTES.value)) yield writer.view();
@@ -23,7 +27,7 @@ export function hashOf(pieces: Iterable<Uint8Array>): number {
   return hash;
 }
 
-/** A state as it was at one moment, whatever changes until `release`. */
+/** A view of the state as it was at one moment. Later changes do not show in it. Call `release` when done. */
 export interface FrozenState {
   pieces(): Generator<Uint8Array>;
   draft(): unknown;

@@ -8,7 +8,10 @@ const LACKS_RULES =
 /** After a refused backup, the log is refused for this long too, so that an archiver turns to another member. */
 const REFUSAL_MS = 60_000;
 
-/** The access rules that go into backups. A member without any must not make a backup or an archive lose the cluster's. */
+/**
+ * Supplies the access rules that go into backups. A member that lacks the cluster's rules refuses to serve a backup or
+ * the log, because the backup or archive would lose those rules.
+ */
 export class BackupRules {
   readonly #parts: ServiceParts;
   #refusedAtMs = -Infinity;

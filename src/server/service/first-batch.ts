@@ -3,7 +3,10 @@ import { orAborted } from "../../base/time/abort-signals.ts";
 import type { Service } from "../../api/service.ts";
 import type { ChangeBatch, WatchRequest } from "../../store/watch-types.ts";
 
-/** Resolves with a waiter's answer, or with the first changes of any other watch. Rejects with the signal's reason. */
+/**
+ * Runs a watch until its first batch with changes, and resolves with that batch. For a lock waiter's watch
+ * (`request.waiter`), an empty batch counts too. Rejects with the signal's reason.
+ */
 export async function firstBatch(
   source: Pick<Service, "watch">,
   request: WatchRequest,
@@ -21,7 +24,8 @@ export async function firstBatch(
   try {
     return await orAborted(promise, signal).finally(() => watch.close());
   } catch (error) {
-    // A waiter needs no history. Its member has skipped some changes, and reads the lock's keys again.
+    // Restart a lock waiter's watch after a compaction. It needs no history, because the new watch reads the lock's
+    // current keys.
     const hasSkipped = request.waiter && error instanceof SynodError && error.code === "SYNOD_ERR_COMPACTED";
     if (hasSkipped) return firstBatch(source, request, signal);
     throw error;

@@ -410,7 +410,10 @@ export class MemberService<M extends Member = Member> implements Service {
     return this.#serially(() => this.#takeBootstrap(bootstrap, memberId));
   }
 
-  /** Refuses further bootstraps, and waits for open ones. No member starts afterward. */
+  /**
+   * Refuses further bootstrap requests, and resolves once those in progress have finished. After that, this service
+   * starts no member, so the process can shut down.
+   */
   endBootstraps(): Promise<void> {
     this.#takesBootstraps = false;
     return this.#bootstrap;

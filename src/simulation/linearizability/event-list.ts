@@ -19,7 +19,7 @@ export class EventList {
   readonly #isReturn: Uint8Array;
   readonly #callNode: Int32Array;
   readonly #returnNode: Int32Array;
-  /** Removed operations, in order. */
+  /** The operations that the search has linearized and so removed from the list, in order. `restoreTo` pops them. */
   readonly #trail: number[] = [];
 
   constructor(definite: readonly Definite[]) {

@@ -5,9 +5,9 @@ export interface Gap {
 }
 
 /**
- * The longest pause of acknowledgements that overlaps the time from `fromNs` to `toNs`. A pause that began earlier
- * counts from its beginning; one that has not ended counts up to `toNs`. All times are nanoseconds of one clock, in any
- * order.
+ * The longest pause between acknowledged writes that overlaps the interval from `fromNs` to `toNs`. A pause that began
+ * earlier counts from its beginning; one that has not ended counts up to `toNs`. All times are nanoseconds on one
+ * clock. `acknowledgedNs` need not be sorted.
  */
 export function longestGap(acknowledgedNs: readonly number[], fromNs: number, toNs: number): Gap {
   const sorted = acknowledgedNs.filter((time) => time <= toNs).sort((a, b) => a - b);

@@ -32,8 +32,8 @@ export function cutPaths(shape: Shape, members: readonly number[], member: numbe
 }
 
 /**
- * Which messages get through. `order` begins with the member at the center of the partition; the rest are in random
- * order.
+ * Returns a function that says whether messages get from one member to another in a partition of this shape. `order`
+ * begins with the member at the center of the partition; the rest are in random order.
  */
 function reachability(
   shape: Shape,

@@ -23,7 +23,9 @@ export class Fleet implements Surroundings {
   readonly world: World;
   readonly log: (line: string) => void;
   readonly network: Network;
-  /** The unused computers, one for each member id that the run has left. */
+  /**
+   * The unused computers. Each has its own member id, so their number limits how many more hosts the run can create.
+   */
   readonly spares: StoreComputer[];
   readonly clusters = new Map<string, LifetimeCluster>();
   readonly reached = new Map<string, number>();

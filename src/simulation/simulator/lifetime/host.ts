@@ -184,7 +184,10 @@ export class Host implements ComputerOwner {
     return this.#fleet.network.connects(this.computer.number, computer.number);
   }
 
-  /** The former member that the given host still expects at this host's address, if there is one. */
+  /**
+   * The member that another host's configuration lists at our address, if its id is not ours, for example because our
+   * directory was emptied. That host keeps dialing us in search of that member.
+   */
   #dialledBy({ computer }: Host): MemberInfo | undefined {
     return computer.member?.core.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
   }
@@ -195,7 +198,7 @@ export class Host implements ComputerOwner {
     );
   }
 
-  /** The former peers that have been dialing since this process started. */
+  /** The hosts that have been dialing an earlier member at this address ever since this process started. */
   get steadyCallers(): Host[] {
     return this.#callers.filter(({ member }) => this.#firstCallers.includes(member));
   }

@@ -64,7 +64,10 @@ interface Group extends KeyRange {
   changes: Change[];
   bytes: number;
   from: HistoryPosition;
-  /** The last revision of which a watcher may already have some changes, or 0. The rest of it ends a batch. */
+  /**
+   * The last revision that was split, so that a watcher may already have some of its changes; 0 if none. The batch with
+   * its remaining changes takes no later revision.
+   */
   split: number;
 }
 
@@ -285,7 +288,8 @@ function wants({ only }: Group, { record, previous }: Change): boolean {
 /** Whether the group's batch must be sent before this change is added. */
 function isFull(group: Group, change: Change): boolean {
   const last = group.changes.at(-1)?.revision;
-  // The etcd port joins all batches of a split revision, so a later revision in the last one would join them too.
+  // End the batch after the rest of a split revision, even if it is small. The etcd port joins all batches of a split
+  // revision into one response, which would otherwise grow by the later revisions too.
   if ((group.bytes < FULL_BYTES.value && last !== group.split) || !wants(group, change)) return false;
   return group.bytes >= SPLIT_BYTES.value || last !== change.revision;
 }

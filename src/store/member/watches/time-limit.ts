@@ -1,6 +1,6 @@
 import { bound } from "../../../base/codec/bound.ts";
 
-/** The work between two looks at the clock. One unit takes about a microsecond. */
+/** How many units of work to do before reading the clock again. One unit takes about a microsecond. */
 const WORK_PER_CHECK = bound("watchWorkPerCheck", 32);
 
 /** The time that one call may spend on watches (rule 26, bounded work). */

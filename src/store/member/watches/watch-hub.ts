@@ -37,7 +37,8 @@ const PROGRESS_MS_PER_WATCHER = 10;
 const MAX_PROGRESS_MS = 1_000;
 const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
 /**
- * A reader that takes nothing for this long no longer holds compacted history. Clients give up a silent link sooner.
+ * If a watch's reader takes nothing for this long, compacted history is no longer kept for it. Clients abandon a silent
+ * connection sooner than this.
  */
 const STUCK_MS = 60_000;
 
