@@ -47,7 +47,10 @@ export async function listArchive(location: string): Promise<void> {
   if (problems.length > 0) throw new SynodError("SYNOD_ERR_BAD_BACKUP", problems.join("\n"));
 }
 
-/** Shows what restores would give and leave out, asks, and then records that one timeline replaces all others. */
+/**
+ * Records in an archive that one timeline replaces all others. First shows what restores would then give and leave out,
+ * and asks for confirmation.
+ */
 export async function chooseInArchive(location: string, flags: ChooseFlags): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
   const chosen = await chooseTimeline(catalog, flags.cluster);

@@ -12,7 +12,7 @@ import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { tableInParts } from "./table.ts";
 import { parseLease, parsePeriod } from "./value-parsers.ts";
 
-/** The keys of one lease can take 1 MiB. */
+/** How many leases have their keys read at once. This bounds memory, because one lease's keys can take 1 MiB. */
 const READS_AT_ONCE = 32;
 
 export function leaseCommand(): Command {

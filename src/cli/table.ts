@@ -5,7 +5,10 @@ type Row = readonly string[];
 
 const require = createRequire(import.meta.url);
 
-/** The library takes longer to load than Node.js to start, so only a cell beyond ASCII asks it. */
+/**
+ * The width of a cell on a terminal. The package `string-width` takes longer to load than Node.js to start, so it is
+ * loaded only for a cell that is not printable ASCII.
+ */
 function stringWidth(cell: string): number {
   return /^[ -~]*$/.test(cell) ? cell.length : (require("string-width") as typeof import("string-width")).default(cell);
 }

@@ -52,11 +52,14 @@ async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<v
   if (!seesAll) process.stderr.write("The keys and the load of other clients need the permission to read all keys.\n");
 }
 
-/** Samples the endpoints, and the members behind none of them at their own addresses. */
+/**
+ * Reports the clients' load on each member. Asks the given endpoints, and also each member's own address, because the
+ * endpoints may not reach every member.
+ */
 async function loadReport(endpoints: readonly string[], { cluster, configuration }: Status): Promise<string> {
   const all = [...configuration.voters, ...configuration.learners];
   const urls = [...new Set([...endpoints, ...all.map(({ address }) => `http://${address}`)])];
-  // Check the cluster, because a member's address can lead to another one from here.
+  // Check the cluster id of each answer, because from this machine a member's address can lead to another cluster.
   const answers = await Promise.all(urls.map((url) => fetchStatus(url, REACH_MS)));
   const samples = await Promise.allSettled(urls.filter((_, at) => answers[at]?.cluster === cluster).map(loadOf));
   const measured = samples.flatMap((sample) => (sample.status === "fulfilled" ? [sample.value] : []));

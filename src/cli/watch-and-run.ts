@@ -54,7 +54,8 @@ export async function watchAndRun(
   });
   for (;;) {
     woken = new AbortController();
-    // A new or wrong cluster is empty too. So believe that all keys are gone only if this has seen them go.
+    // An empty prefix may only mean that the client has reached a new or wrong cluster. So believe that all keys are
+    // gone only if this process has seen them deleted in the cluster that it is connected to.
     const isInDoubt = mirror.size === 0 && (lastClusterLeft === null || lastClusterLeft.aborted);
     if (isInDoubt && (update !== undefined || lastClusterLeft !== null)) printNotice(NO_KEYS);
     if (!isInDoubt || lastClusterLeft === null) {
@@ -73,7 +74,10 @@ export async function watchAndRun(
 }
 
 interface Copy {
-  /** Writes all files before it first waits. It prints only the messages that its previous call did not have. */
+  /**
+   * Updates the directory from `mirror`. It writes all files before its first `await`, so they have one revision. It
+   * prints only the messages that the previous call did not have.
+   */
   update(mirror: ReadonlyMap<string, Uint8Array>): Promise<void>;
   readonly keeps: Keeps;
 }

@@ -1,4 +1,4 @@
-// These take longer to load than `connect.ts`.
+// The full client libraries for commands. They are kept out of `connect.ts`, because they take longer to load.
 import { AdminClient } from "../client/admin/admin.ts";
 import { SynodClient } from "../client/client.ts";
 import type { RetryOptions } from "../engine/calls/http-retry.ts";

@@ -9,10 +9,11 @@ export function isLoopback(address: string): boolean {
   return /^(::1|(::ffff:)?127(\.\d+){3})$/.test(address);
 }
 
-/** Whether a request comes from this machine, and not through a proxy that says so. */
+/** Whether a request comes from this machine, and has no header that shows that a proxy forwarded it. */
 export function isLocalCaller({ socket, headers }: Pick<IncomingMessage, "socket" | "headers">): boolean {
   const { remoteAddress, localAddress, destroyed } = tcpSocketOf(socket);
-  // A Unix socket has neither address. A TCP connection has none once it is closed.
+  // Treat a closed connection without an address as remote. A closed TCP socket has lost its addresses, and would
+  // otherwise pass for a Unix socket, which has none.
   if (remoteAddress === undefined && destroyed) return false;
   const isLocal = remoteAddress === localAddress || isLoopback(remoteAddress ?? "");
   return isLocal && FORWARDED.every((name) => headers[name] === undefined);

@@ -19,7 +19,7 @@ export type Query =
   | HistoryQuery
   | LocksQuery;
 
-/** Where `timeMs` lies in the history, and who has filled the history of a range. */
+/** Asks which revision the store had at `timeMs`, and how much of a range's history each author has caused. */
 export interface HistoryQuery extends KeyRange {
   readonly type: "history";
   readonly timeMs: number;

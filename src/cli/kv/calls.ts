@@ -52,8 +52,9 @@ export async function revisionOf(
 }
 
 /**
- * The history has no leases, so a record that was replaced gets the key's present TTL. For an export, that needs the
- * same value. An import must only learn whether the record that it read is on a granted lease.
+ * Returns a function that finds the remaining TTLs of records that were read earlier. The history does not keep leases,
+ * so a record that has since been replaced gets the key's present TTL. An export does that only if the key still has
+ * the same value. An import only needs to learn whether the record that it read is on a granted lease.
  */
 export function ttlsIn(client: RawClient, purpose: "export" | "import"): ReadTtls {
   return async (items) => {

@@ -64,7 +64,10 @@ export async function history(prefix: string, flags: HistoryFlags, command: Comm
   process.stderr.write(`\n${notes.filter(Boolean).join("\n")}\n`);
 }
 
-/** The history at the endpoint says nothing about another cluster, so only the archive counts. */
+/**
+ * Prints the writes of the cluster in --cluster from its archive alone, because the endpoint has only its own cluster's
+ * history.
+ */
 async function showOtherCluster(request: WritesRequest, flags: HistoryFlags): Promise<void> {
   const archived = await fromArchive(request, { since: 0, ...flags });
   if (archived === null) throw badRequest("--cluster needs --archive or --kubernetes.");
@@ -72,7 +75,7 @@ async function showOtherCluster(request: WritesRequest, flags: HistoryFlags): Pr
   process.stderr.write(`\nFound ${count(archived.total, "write")} to these keys in revisions ${spansOf(archived)}.\n`);
 }
 
-/** The newest comes first. */
+/** The text of each write, newest first. */
 function texts(writes: readonly LoggedWrite[]): string[] {
   return writes.map(({ text }) => text).toReversed();
 }
@@ -81,7 +84,10 @@ function spansOf({ spans }: ArchivedWrites): string {
   return spans.map(({ first, last }) => `${first} to ${last}`).join(", ") || "none";
 }
 
-/** Null if no archive was named. That of a cluster on Kubernetes takes a job, so it is read only for --since. */
+/**
+ * Reads the requested writes from an archive. Null if no archive was named. Reading the archive of a cluster on
+ * Kubernetes needs a Job, so that happens only with --since.
+ */
 async function fromArchive(
   request: WritesRequest,
   flags: Partial<KubernetesFlags> & { readonly archive?: string | undefined; readonly since?: number },

@@ -49,7 +49,7 @@ export async function importKeys(path: string, flags: PlanFlags): Promise<void> 
   narrator.say(notes.filter(Boolean).join(" "));
 }
 
-/** `inBatches` measures the value as `after`. */
+/** A key and value to import. `after` repeats the value, because `inBatches` takes an item's size from that field. */
 type Wanted = Pair & { readonly after: Uint8Array };
 
 async function* pairsIn(path: string): AsyncGenerator<Wanted, void> {
@@ -99,7 +99,10 @@ function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): P
   });
 }
 
-/** Reads one page for the whole batch. It gets single keys if too many others, or forbidden ones, lie between them. */
+/**
+ * The current records of a batch's keys, read as one range. Falls back to reading keys one by one if that range holds
+ * too many other keys, or the client may not read all of it.
+ */
 async function recordsOf(client: RawClient, batch: readonly Pair[]): Promise<RangeItem[]> {
   const keys = batch.map(({ key }) => key).sort(compareKeys);
   const range = { start: keys[0] as Uint8Array, end: keyAfter(keys.at(-1) as Uint8Array) };

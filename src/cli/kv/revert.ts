@@ -96,7 +96,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
       say(
         `To undo ${file === replaced ? "this" : "an earlier run"}: ${undoLine(command, prefix, "--undo", file, ...directoryFlag)}`,
       );
-    // An undo must leave the keys alone that a stopped revert has not reached.
+    // If the revert stops early, save only the keys that it has reached, so that an undo leaves the others alone.
     const onStop = (writer: PlanWriter): Promise<void> =>
       keep(writer.reached()).catch(({ message }: Error) => narrator.warn(`${UNTRIMMED} ${message}`));
     const deletesFirst = plan.counts.delete > 0;

@@ -53,7 +53,7 @@ export async function showPlan(plan: Plan, limit = Infinity): Promise<void> {
   note(`${count(create, "key")} to create, ${change} to change, ${deleted} to delete.${rest}`);
 }
 
-/** Says so if the plan needs several transactions. Call this before the question. */
+/** Tells the user if the plan needs several transactions. Call this before asking for confirmation. */
 export async function announceSteps(plan: Plan, guards: readonly LockGuard[]): Promise<void> {
   if (!(await fitsOneTransaction(plan, guards)))
     note("That is too much for one transaction, so clients see the keys change in several steps.");
@@ -65,7 +65,7 @@ interface Writing {
   readonly clusterLeft: AbortSignal;
   /** Whether to give up the single transaction if the cluster is too full for it, and delete first. */
   readonly deletesFirst?: boolean;
-  /** What to do if it stops early. */
+  /** Advice to print if the writing stops early. */
   readonly advice?: string;
   readonly onStop?: (writer: PlanWriter) => Promise<void>;
 }

@@ -290,7 +290,8 @@ function missingPods(clusterState: ClusterState): readonly Problem[] {
   const set = namesOf(name).statefulSet;
   const [held, report] = [heldClaims(clusterState), clusterState.observed.reports.get(`StatefulSet/${set}`)];
   const cause = held ?? (report?.failed ? report.note : null);
-  // Every pod that is replaced is missing for a moment, however long the cluster has been unready before.
+  // Without a known cause, report missing pods only during the first start. Later, every pod that is replaced is
+  // missing for a moment, however long the cluster has been unready before.
   if (cause === null && !isStarting(clusterState.observed)) return [];
   const why = cause ?? `The events in "kubectl describe statefulset ${set}" say why.`;
   const message = `Kubernetes has not created ${missing.join(", ")}. ${asSentence(why)}`;

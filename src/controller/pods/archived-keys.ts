@@ -24,7 +24,7 @@ export function writesInJob(request: Request, writes: WritesRequest, report: Rep
   return json(askJob(request, { point: {}, writes }, report)) as Promise<ArchivedWrites>;
 }
 
-/** Reads a cluster's archive. That takes a job, because the archiver has no memory for a second state. */
+/** Reads a cluster's archive in a Job, because the archiver's pod has no memory for a second copy of the state. */
 async function* askJob(
   request: Request,
   what: Pick<KeysTask, "point" | "writes">,

@@ -70,7 +70,10 @@ export function recoveryOf({ metadata }: PaxosCluster): Recovery | null {
   }
 }
 
-/** The recovery from which the present cluster began, until its command has finished. */
+/**
+ * The recovery in the PaxosCluster's annotation, once all volumes are ready for the new cluster. Null before that, and
+ * after the command has removed the annotation.
+ */
 export function writtenRecovery(cluster: PaxosCluster): Recovery | null {
   const recovery = recoveryOf(cluster);
   return recovery?.written === true ? recovery : null;

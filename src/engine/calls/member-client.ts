@@ -112,7 +112,7 @@ export class MemberClient {
     });
   }
 
-  /** Tells the member where its peers are. Returns those that it cannot reach there. */
+  /** Tells the member the addresses of its peers. Returns the peers that it cannot reach at those addresses. */
   async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
     const body = { peers: peers.map(({ id, address }) => ({ id, address })) };
     const answer = await this.#send("POST", "/v1/peers", body);

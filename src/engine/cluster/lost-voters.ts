@@ -21,7 +21,8 @@ export function explainLostVoters(
     ({ name, address, refused }) => `${name} at ${address}${refused ? ` (refused: ${refused})` : ""}`,
   );
   const problem = `This member cannot reach a majority: there is no link to ${places.join(" and ")}.`;
-  // A voter that refuses a link runs. If a majority runs, it may be serving, and a recovery would split the cluster.
+  // Do not count a voter that refuses the link as gone, because it is running. If a majority is running, it may be
+  // serving, and a recovery would split the cluster.
   const gone = lost.filter((voter) => {
     const answer = answered.find(({ name }) => name === voter.name);
     return answer === undefined ? voter.refused === null : answer.id !== voter.id || answer.fence !== null;
@@ -32,7 +33,7 @@ export function explainLostVoters(
     const recover = ` If their data is lost for good, run \`synod recover --kubernetes ${name} -n ${namespace}\` on your own machine.`;
     return `${problem} \`kubectl describe synod ${name} -n ${namespace}\` says why, and what to do.${mayRecover ? recover : ""}`;
   }
-  // A voter that is fenced or empty cannot vote, but it needs no start.
+  // Suggest starting only the voters that did not answer. A fenced or empty one cannot vote, but is already running.
   const down = gone.filter((voter) => !answered.some((each) => each.name === voter.name)).map((voter) => voter.name);
   const sentences = [
     problem,

@@ -75,7 +75,8 @@ export class MembershipService implements Membership {
       this.#deps.stateVersion(),
       this.#deps.machine,
     );
-    // Check only an empty member. `synod member move` also calls this, for members that have the data already.
+    // Refuse a new member that admits anonymous clients, unless it already belongs to the cluster. `synod member move`
+    // also calls `add`, for members that have the data anyway.
     if (identity.cluster === null && this.#deps.requiresAuthentication()) await refuseOpenMember(this.#deps.fetch, url);
     const { id: memberId, name } = identity;
     const address = newMember.id === undefined ? this.#keptAddress(memberId, newMember.address) : newMember.address;

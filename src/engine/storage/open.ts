@@ -163,7 +163,7 @@ async function openWal(
   const { fileSystem, listener } = open;
   const directory = join(open.directory, WAL_DIRECTORY);
   const recover = (more = {}) => recoverWal({ fileSystem, directory, memberId }, { ...evidence, ...more });
-  // This member does not need the log that it keeps for its peers, so it starts without that part if it is corrupt.
+  // If the older WAL that was kept for peers is corrupt, recover again without it. This member does not need it itself.
   const recovered = await (kept ? recover({ keptAbove: kept.above }).catch(() => recover()) : recover());
   const segments = new SegmentList(fileSystem, directory, recovered.segments);
   segments.keptAbove = kept?.above ?? Infinity;

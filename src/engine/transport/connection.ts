@@ -186,14 +186,20 @@ export class Connection {
     return this.#proof?.provenKey ?? "";
   }
 
-  /** Closes the link if the peer's key is no longer `accepted`. While that key is not the newest, proves ours again. */
+  /**
+   * Closes the link if the cluster key that the peer has proved is no longer `accepted`. While that key is not the
+   * newest, sends our own key proofs again.
+   */
   checkKey(accepted: readonly string[]): void {
     if (this.#phase !== "up" || this.provenKey === accepted[0]) return;
     if (accepted.includes(this.provenKey)) this.#sendRenewals();
     else this.#fail(CLOSE.unproven, "the key of this link was removed");
   }
 
-  /** Renewals travel in pings, which a release that does not know them only echoes. */
+  /**
+   * Proves our cluster keys on the open link (see `LinkProof.renewals`). The proofs travel in pings, because a release
+   * that does not know them just echoes the ping.
+   */
   #sendRenewals(): void {
     for (const renewal of this.#proof?.renewals() ?? []) this.#ws.ping(renewal);
   }

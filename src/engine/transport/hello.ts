@@ -18,7 +18,7 @@ export interface Hello {
   readonly oldestVersion: number;
 }
 
-/** The addresses that the configuration of a dialer has for itself, and for the member that it dials. */
+/** The addresses of the dialing member (`from`) and the dialed one (`to`), as the dialer's configuration has them. */
 export interface Route {
   readonly from: string;
   readonly to: string;

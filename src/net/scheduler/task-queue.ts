@@ -29,7 +29,7 @@ export class TaskQueue implements ScheduledQueue {
   queuedIn: Flow | null = null;
   heavySlices = 0;
   readonly #connection: { readonly destroyed: boolean };
-  /** Shared with `forResponses`. */
+  /** The connection's flow, and whether its client has authenticated. The queue `forResponses` shares this object. */
   #client: { flow: string; isIdentified: boolean };
   #forResponses: TaskQueue | undefined;
 

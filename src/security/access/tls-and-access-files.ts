@@ -59,7 +59,7 @@ export class SecurityFiles {
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
   #record: SecuredRecord | null = null;
-  /** The value of that record when the member started. */
+  /** The value of `#record`, which says that the data is secured, when the member started. */
   #remembered: Secured | null = null;
 
   private constructor(directory: string | undefined, secure: boolean) {
@@ -107,7 +107,10 @@ export class SecurityFiles {
     return access?.clients === "Accept" && access.rules.length === 0 ? undefined : access?.rules;
   }
 
-  /** Why only the cluster key has access. Null if others have too, or if that is meant, as in an embedded member. */
+  /**
+   * Why only holders of the cluster key have access. Null if other clients have access too, or if the restriction is
+   * intended, as in an embedded member.
+   */
   get whyClosed(): string | null {
     if (this.access !== CLOSED || (this.#secure && this.#directory === undefined)) return null;
     return this.#secure || this.#remembered === null
@@ -145,7 +148,8 @@ export class SecurityFiles {
     for (const file of [this.#ca, this.#tls, this.#access]) {
       if (await file.refresh(this.#directory)) for (const listener of this.#listeners) listener();
     }
-    // Only a file that protects the data stays in force when it is deleted. Even `Accept` limits client certificates.
+    // Forget a deleted `access.json` only if it did not protect the data; otherwise its rules stay in force. A file
+    // with `Accept` still protects data if it has rules for client certificates.
     const { clients, rules = [] } = this.access ?? {};
     if (this.#access.isMissing && clients === "Accept" && !rules.some((rule) => "commonName" in rule)) {
       this.#access.forget();

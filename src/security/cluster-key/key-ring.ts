@@ -11,8 +11,9 @@ interface RingKey {
 /** The most cluster keys accepted at once: `current`, `previous`, and the last removed ones. */
 const MAX_KEYS = 4;
 /**
- * How long a removed key is still accepted. `least` applies once all members have its successor, and gives commands a
- * moment to read that too. `most` waits for slow kubelets, and ends early enough for the documented ten minutes.
+ * How long a removed cluster key is still accepted. `least` applies once all members have the new key, and gives CLI
+ * commands a moment to read it too. `most` applies until then: it allows for slow kubelets, but stays below the
+ * documented limit of ten minutes.
  */
 const GRACE_MS = { least: 10_000, most: 9.5 * 60_000 };
 

@@ -153,7 +153,7 @@ export class AuthorizedService implements Service {
       query,
       consistency,
       (outcome) => {
-        // The read may have waited for the very entry that enabled etcd's authentication.
+        // Check again after the read, because it may have waited for the entry that enabled etcd's authentication.
         if (this.#needsLogin) return done(this.#client.deny({ action: "read" }));
         const isChecked = query.type === "lease" && !permissions.read.isAll && !(outcome instanceof SynodError);
         const isForeign = isChecked && hasForeignKeys(outcome, permissions.read);

@@ -67,7 +67,8 @@ export class Gate implements AccessControl {
       if (files.access === this.#host.policy.file) return;
       this.#host.policy = this.#loadPolicy();
       this.#shared.clear();
-      // `Accept` was deleted. Its clients must connect again, because only a request shows whether they are local.
+      // An `access.json` with `Accept` was deleted, so the member is open again. Make its clients reconnect, because
+      // only a new request shows whether a client is on this machine.
       if (this.clients === "Open") for (const client of this.#host.connected) client.revoke();
       this.#review();
     });

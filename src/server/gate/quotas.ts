@@ -29,7 +29,10 @@ export function putsOf(command: Command | Operation): Put[] {
   return [...success, ...failure].flatMap(putsOf);
 }
 
-/** The bytes by which a command with these puts may exceed `maxBytes`. One put of data takes the reserve away. */
+/**
+ * The bytes by which a command with these puts may exceed `maxBytes` (see `RESERVE_BYTES`). The put with the smallest
+ * reserve decides, so one put of ordinary data without a lease makes it 0.
+ */
 export function reserveFor(puts: readonly Put[]): number {
   const shares = ({ key, lease = NO_LEASE }: Put): number => {
     // A put with the lease null keeps the key's lease, which only the state knows.

@@ -51,14 +51,17 @@ interface Wanted extends LockName {
   readonly value: Uint8Array;
 }
 
-/** A place in the queue. Its TTL began after the request had arrived. */
+/** A caller's place in a lock's queue. The TTL of its lease began to run after the current request had arrived. */
 interface Entry {
   readonly token: number;
   readonly ttlMs: number;
   readonly isFirst: boolean;
 }
 
-/** The key and the lease follow from the caller's id, so that any member finds the same place again. */
+/**
+ * Derives a caller's lock key and lease id from its `id`, so that a repeated request finds the same place in the queue
+ * on any member.
+ */
 export function placeOf({ name, limit }: LockName, id: string = randomUUID()): Place {
   const lease = hash("sha256", `${id} ${queueName(name, limit)}`, "buffer").readBigUInt64BE() >> 1n;
   return { key: ownKey(`${queueName(name, limit)}/${leaseToText(lease)}`), lease };
@@ -95,7 +98,8 @@ export class HttpContender {
     try {
       await this.#checkJoin(wanted, token, !entry.isFirst && waits === null);
     } catch (error) {
-      // Let the lease expire. A slow revocation could end a place that a repeat of this request has taken since.
+      // Delete the caller's key, but let its lease expire. A delayed revocation could end a place in the queue that a
+      // repeat of this request has taken since.
       if (hasCode(error, "SYNOD_ERR_OTHER_LIMIT", "SYNOD_ERR_LOCK_HELD")) await this.#delete(token);
       throw error;
     }
@@ -109,10 +113,10 @@ export class HttpContender {
     return { ttlMs: renewed.ttlMs };
   }
 
-  /** Only the request that deletes the key revokes the lease, so a late copy does nothing. */
+  /** Releases the lock. Only the request that deletes the key revokes the lease, so a late duplicate does nothing. */
   async release(token: number): Promise<boolean> {
     if (!(await this.#delete(token))) return false;
-    // If this fails, the lease ends after its TTL, and blocks nobody meanwhile.
+    // Ignore a failed revocation: the lease then ends after its TTL, and blocks nobody meanwhile.
     const command = encode({ type: "revokeLease", id: this.#place.lease, retry: NO_RETRY });
     await write(this.#service, command, "leaseRevoked").catch(() => {});
     return true;
@@ -140,7 +144,8 @@ export class HttpContender {
       if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
       await refuseBesideLock(now, lock);
       if (!needsTurn) return;
-      // Another request may have decided either way, so neither grant the lock nor delete its key.
+      // The revision of the join is compacted, and a repeat of this request may have been granted or refused. So if the
+      // caller has its turn now, neither grant the lock nor delete its key.
       if (await hasTurn(now, lock, token)) throw placeLost();
     }
     throw lockHeld();
@@ -149,12 +154,13 @@ export class HttpContender {
   async #join(wanted: Wanted, onlyIfFree: boolean): Promise<Entry> {
     const { name, limit, ttlMs, value } = wanted;
     const reader = readerOf(this.#reply);
-    // The holder may be this caller, if the join of an earlier request was slow.
+    // A taken lock is no reason to refuse if this caller's key exists, as after the slow join of an earlier request.
     if (onlyIfFree && (await isTaken(reader, wanted)) && (await this.#read()) === null) throw lockHeld();
     await refuseBesideLock(reader, wanted);
     const join = joinTransaction(wanted, { key: this.#key, value, lease: this.#place.lease, ttlMs });
     const transaction = { ...join, failure: [{ ...getQuery(this.#key), only: "count" }] } as const;
-    // A member that was frozen finds requests whose callers have long since gone elsewhere.
+    // Do not join for a caller that has disconnected. A member that was frozen can find requests whose callers have
+    // long since gone to another member.
     if (!this.#reply.request.socket.readable) throw WAITING;
     const result = await this.#execute(transaction).catch((error: SynodError) => {
       throw error.code === "SYNOD_ERR_LEASE_EXISTS" ? placeLost() : error;
@@ -205,7 +211,7 @@ export class HttpContender {
       if (!hasCode(error, "SYNOD_ERR_BUSY", "SYNOD_ERR_QUOTA")) throw error;
       refusal = NO_ROOM;
     }
-    // A caller whose turn has come must learn of it even without a wait, or it would block the others.
+    // Before refusing, check whether the caller's turn has come. A holder that is not told would block the others.
     if (!(await hasTurn(readerOf(this.#reply), lock, token))) throw refusal;
   }
 

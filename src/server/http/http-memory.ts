@@ -23,7 +23,8 @@ export function refuseWithoutRoom(app: FastifyInstance, accounting: MemoryAccoun
   });
   app.addHook("preParsing", (request, reply, payload, done) => {
     const announced = Number(request.headers["content-length"] ?? 0);
-    // Refuse these for good, or their clients would take the lack of memory as a reason to try again.
+    // Refuse a body above the route's limit before checking for memory. A refusal for lack of memory would make the
+    // client retry a request that can never succeed.
     if (announced > request.routeOptions.bodyLimit)
       return request.is404 ? refuseUnrouted(request, reply) : done(bodyTooLarge(request));
     const isDiscarded = request.method === "PUT" && announced > MAX_VALUE_BYTES;

@@ -190,12 +190,13 @@ function list(reply: FastifyReply, input: Given<typeof RANGE>): void {
   if (cursor !== undefined && after !== undefined) throw badRequest("Give either cursor or after.");
   if (cursor !== undefined && (revision !== cursor.revision || !includesKey(keys, cursor.after)))
     throw badRequest("The cursor is from a list with another prefix or revision.");
-  // The cursor has the end of its list, so a later page needs no prefix. A prefix that is given can end it sooner.
+  // A cursor records where its range ends, so a request for a later page needs no prefix. If it has one, the prefix can
+  // end the range sooner.
   const end = cursor !== undefined && (isToTheEnd(keys) || includesKey(keys, cursor.end)) ? cursor.end : keys.end;
   const range = rangeAfter({ ...keys, end }, cursor?.after ?? after);
   const query = { type: "range", ...range, revision, limit, ...(only && { only }) } as const;
   const answer = (_: FastifyReply, page: RangeResult): void => {
-    // A later page names the revision of its list, so that a watch that goes on from there misses nothing.
+    // Report the revision of the first page on later pages too, so that a watch that starts from it misses no change.
     const shown = cursor === undefined ? page : { ...page, revision };
     void reply.send(rangeDocument(query, shown, cursorsIn(service.identity().cluster)));
   };

@@ -41,7 +41,8 @@ const acquisition = object<Acquisition>(
     name: nonEmptyText,
     id: about(
       "A new random UUID, or 32 to 64 random hex digits. A request that repeats it continues the same wait.",
-      // A host name or the like must not pass, because two processes with one id would both hold the lock.
+      // Accept only ids that look random, and not a host name, because two processes with one id would both hold the
+      // lock.
       textLike(
         /^(?:[0-9a-fA-F]-?){32,64}$/,
         "a random UUID or 32 to 64 hex digits, new each time that you take the lock",

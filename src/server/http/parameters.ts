@@ -34,7 +34,7 @@ export function keyIn(bytes: Check<Uint8Array>): Check<Uint8Array> {
   return described({ ...bytes.schema, minLength: 1, maxLength: MAX_KEY_BYTES }, mapped(bytes, keyOf));
 }
 
-/** What `cursorsIn` has written. */
+/** A parsed cursor from `cursorsIn`: the last key of a page, the end of its range, and the revision of the list. */
 export interface PageCursor {
   readonly after: Uint8Array;
   readonly end: Uint8Array;

@@ -14,9 +14,9 @@ import { withClusterId } from "./named-cluster.ts";
 export type Cursors = (query: RangeQuery, newest: number, last: RangeItem | undefined) => string | undefined;
 
 /**
- * A cursor says at which revision a page was read, where it has ended, and where its range ends. `pageCursor` reads it.
- * A sorted or filtered page has none, because `GET /v1/kv` would go on with other keys. Nor have the queries in
- * `except`.
+ * Returns a function that makes the cursor of a page: the revision at which the page was read, its last key, and the
+ * end of its range. `pageCursor` parses it. A sorted or filtered page gets no cursor, because `GET /v1/kv` would
+ * continue it with other keys. The queries in `except` get none either.
  */
 export function cursorsIn(cluster: string | null, except?: ReadonlySet<object>): Cursors {
   return (query, newest, last) => {

@@ -28,7 +28,10 @@ import {
 import { contextOf } from "./response-context.ts";
 import { written } from "./written.ts";
 
-/** Returns the JSON of a transaction's result. If that lacks records, it streams the whole result instead. */
+/**
+ * Returns the JSON of a transaction's result. If some records that it read are missing from `outcome`, reads them from
+ * the history and streams the whole response instead.
+ */
 export function respondToTransaction(
   reply: FastifyReply,
   transaction: Transaction,
@@ -41,14 +44,17 @@ export function respondToTransaction(
   return stream(reply, transaction, { ...withoutRecords(outcome), repeated }, cursors);
 }
 
-/** Reads each chunk once the client has taken the one before. A late error cuts the connection, and so the JSON. */
+/**
+ * Streams a transaction's result, and reads each chunk of records only once the client has taken the previous one. An
+ * error after the headers were sent closes the connection, so the client sees incomplete JSON.
+ */
 async function stream(reply: FastifyReply, transaction: Transaction, bare: Outcome, cursors: Cursors): Promise<void> {
   using context = contextOf(reply);
   const headers = { ...reply.getHeaders(), "content-type": "application/json; charset=utf-8" } as OutgoingHttpHeaders;
   const start = (): FastifyReply["raw"] => (reply.sent ? reply.raw : reply.hijack().raw.writeHead(200, headers));
   try {
     const records = await findRecords(memberHistory(context), transaction, bare, true);
-    // Send text only together with records, so that an error of the first read still gets its own status.
+    // Hold text back until the next records are read, so that an error in the first read can still set the HTTP status.
     const unsent: string[] = [];
     for await (const piece of jsonOf(transaction, bare, records, cursors)) {
       if (typeof piece === "string") unsent.push(piece);

@@ -47,7 +47,10 @@ export class WatchStream implements WatchReader {
     });
   }
 
-  /** Sends the headers, and a first document with the watch's start position. With `history`, that has the keys. */
+  /**
+   * Sends the headers, and a first document with the watch's start position. If `history` is given, the stream begins
+   * with the current keys, which are read from it.
+   */
   begin(history?: HistoryReader): void {
     const type = this.#options.format === "lines" ? "application/x-ndjson" : "text/event-stream";
     this.#response.writeHead(200, {

@@ -21,7 +21,7 @@ export function followKeys(
     async () => {
       keys.expire(!peersUseCurrentKeys());
       const read = await readKeyDir(keyDir).catch(async (error: unknown) => {
-        // A key in `previous` counts as removed if that file was emptied or shredded.
+        // Retry without the file `previous`, so that emptying or overwriting that file counts as removing its key.
         keys.update(await readKeyDir(keyDir, false));
         throw error;
       });

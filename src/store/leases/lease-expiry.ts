@@ -6,7 +6,10 @@ import type { Steps } from "../steps.ts";
  * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
  */
 const EXPIRED_LEASES_PER_MS = 10;
-/** Renewals wait behind a whole command, so it must be short. With four commands a second, 4,000 leases end. */
+/**
+ * The most expired leases that one command ends. Renewals wait behind the whole command, so it must be short. At four
+ * commands a second, 4,000 leases end each second.
+ */
 const EXPIRED_LEASES_PER_COMMAND = 1_000;
 
 /**

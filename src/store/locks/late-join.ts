@@ -3,12 +3,15 @@ import { transactionIn } from "../transactions/weight.ts";
 import { lockNameOf, queueRange } from "./lock-keys.ts";
 import { limitOf } from "./recipe-names.ts";
 
-/** A join has a key, its value and a few ranges. Larger commands are not worth decoding. */
+/**
+ * The largest command that `joinsBehindWaiter` decodes. A transaction that joins a lock's queue is small: it has a key,
+ * its value and a few ranges.
+ */
 const MAX_JOIN_BYTES = 2_048;
 
 /**
- * Whether a command joins a lock's queue in which somebody waits already. A busy contender sends one right after its
- * release. In a slot of its own, it would make the next holder's release wait for a second sync.
+ * Whether a command joins a lock's queue in which somebody is already waiting. A busy contender sends such a join right
+ * after releasing the lock. If the join got a slot of its own, the next holder's release would wait for a second sync.
  */
 export function joinsBehindWaiter(store: KeyStore, command: Uint8Array): boolean {
   const {

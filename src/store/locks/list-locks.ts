@@ -10,7 +10,7 @@ import { lockNameOf, pastDirectory, queueRange, SLASH } from "./lock-keys.ts";
 import { limitOf, partOf } from "./recipe-names.ts";
 import { tenures } from "./tenure.ts";
 
-/** Once a page has visited the keys of this many steps, it starts no other lock (rule 26, bounded work). */
+/** A page lists no further lock once it has visited this many steps' worth of keys (rule 26, bounded work). */
 const STEPS_PER_PAGE = 40;
 /** The limits for each lock in a `brief` list. A worker's value stays whole, because it names the worker's partitions. */
 export const BRIEF = { waiters: 9, valueBytes: 200 };

@@ -23,7 +23,10 @@ export function queueRange(name: string): KeyRange {
   return { start: keyFromText(`${name}/-`), end: keyFromText(`${name}/g`) };
 }
 
-/** Where a scan of `queue` can go on instead of at `next`. It skips a directory, because no contender lies in one. */
+/**
+ * The key at which a scan of a lock's queue continues: `next`, unless that lies in a subdirectory such as `NAME/sub/`.
+ * The whole subdirectory is then skipped, because no contender's key lies in one.
+ */
 export function pastDirectory(queue: KeyRange, next: Uint8Array): Uint8Array {
   const slash = next.indexOf(SLASH, queue.start.length - 1);
   return slash < 0 ? next : keysWithPrefix(next.subarray(0, slash + 1)).end;

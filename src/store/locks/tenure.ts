@@ -7,8 +7,9 @@ import { lockNameOf, queueRange } from "./lock-keys.ts";
 import { limitOf } from "./recipe-names.ts";
 
 /**
- * Since when each of a lock's first contenders holds or waits at `revision`. A handover writes only the deletion of the
- * last holder's key, so a holder's turn is the departure after which fewer than the lock's limit were ahead of it.
+ * Finds when each of a lock's first contenders joined the queue and, if it holds the lock at `revision`, since when. A
+ * handover writes nothing but the deletion of the previous holder's key. So a contender became a holder with the
+ * deletion (a `Departure`) that left fewer contenders ahead of it than the lock's limit.
  */
 export function* tenures(
   store: KeyStore,
@@ -33,7 +34,7 @@ export function* tenures(
   });
 }
 
-/** For each holder, the departures of those that were in the queue when it joined. */
+/** For each holder, the changes by which the contenders ahead of it have left the queue since it joined. */
 function* departuresAhead(
   store: KeyStore,
   name: string,

@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import type { ChangeBatch, WatchRequest } from "../watch-types.ts";
 import { lockNameOf, queueRange } from "./lock-keys.ts";
 
-/** `holds`: the waiter's turn has come. `gone`: its key is. */
+/** How a wait for a lock ends. `holds`: the waiter now holds the lock. `gone`: the waiter's key no longer exists. */
 export type TurnAnswer = "holds" | "gone";
 
 /** The request with which a contender of one of synod's own locks waits for its turn. */
@@ -12,7 +12,7 @@ export function turnRequest(key: Uint8Array, token: number): WatchRequest {
   return { ...queueRange(name), from: null, waiter: { key, token, contenders: "lockKeys" } };
 }
 
-/** The batch for a waiter has its own key as a put or as a delete. */
+/** Reads the answer from the batch that a waiter receives. Its one change is a put or a delete of the waiter's key. */
 export function answerOf({ changes: [own] }: ChangeBatch): TurnAnswer {
   return own?.record ? "holds" : "gone";
 }

@@ -3,7 +3,10 @@ import { NumberPool } from "./number-pool.ts";
 /** The memory of a name's entries and of its string, without the characters. */
 const NAME_BYTES = 100;
 
-/** Numbers the authors of versions, so that each name is stored once. A name goes with the last version that has it. */
+/**
+ * Numbers the authors of versions, so that each name is stored once. A name is freed together with the last version
+ * that has it.
+ */
 export class Authors {
   bytes = 0;
   readonly #numbers = new Map<string, number>();

@@ -50,7 +50,10 @@ export class Past {
     return first < this.#history.end ? this.#versions.timeMs(this.#history.versionAt(first)) : undefined;
   }
 
-  /** Visits every change up to `revision`. A search would not do, because clocks can go back. */
+  /**
+   * Answers a `HistoryQuery` by visiting every change up to `revision`. A binary search by time would not work, because
+   * clocks can go back.
+   */
   *survey({ timeMs, ...range }: HistoryQuery, revision: number): Steps<HistorySurvey> {
     const [versions, history] = [this.#versions, this.#history];
     const [bytes, end] = [new Map<string | undefined, number>(), history.since(revision + 1)];

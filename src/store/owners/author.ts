@@ -42,7 +42,7 @@ export function yieldsToLogins(command: Uint8Array): boolean {
   return command[0] === AUTHOR_CODE && command[HEAD_BYTES] === 1;
 }
 
-/** The command as a state of this version knows it. */
+/** The command in the form that this state version supports: without its author, below `AUTHORS_SINCE`. */
 export function forVersion(command: Uint8Array, version: number): Uint8Array {
   return version < AUTHORS_SINCE ? command.subarray(authorEnd(command)) : command;
 }

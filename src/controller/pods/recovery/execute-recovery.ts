@@ -84,7 +84,7 @@ async function renewClaims(
   return null;
 }
 
-/** Binds a claim's volume to a new claim. So Kubernetes does not reclaim the volume when the old claim goes. */
+/** Binds a claim's volume to a new claim, so that Kubernetes does not reclaim it when the old claim is deleted. */
 async function rebind(
   { client, namespace, ...target }: Target,
   claim: V1PersistentVolumeClaim,

@@ -4,13 +4,13 @@ import type { Context } from "../context.ts";
 type Needs = Pick<Context, "parts" | "clock" | "applier" | "status" | "state">;
 
 /**
- * How long after a command its effect is saved. A save takes two syncs that no write waits for, so this constant limits
- * their number on a busy member.
+ * How long after a command the state's hash is saved in the progress file. A save takes two syncs that no write waits
+ * for, so this delay limits their number on a busy member.
  */
 const SAVE_MS = 250;
 /**
- * The checksum covers a command's result at once, but its changes only later. So a state up to this size is also hashed
- * for each save. That takes a few milliseconds (rule 26, bounded work).
+ * A state up to this size has all its data hashed for each save, because the running checksum covers a command's result
+ * at once, but its changes to the data only later. Hashing takes a few milliseconds (rule 26, bounded work).
  */
 const SMALL_STATE_BYTES = 1e6;
 
@@ -47,7 +47,10 @@ export class ReplayCheck {
     else if (state.userCodeSlot > this.#notedSlot) this.#cancel ??= clock.schedule(SAVE_MS, () => this.#save());
   }
 
-  /** Deletes the saved hash, because it may come from wrong code. A rollback must be free to replay to another one. */
+  /**
+   * Deletes the saved hash, because it may come from faulty application code. After a rollback of the application, the
+   * replay must be allowed to reach a different hash.
+   */
   forget(): void {
     const { progress } = this.#context.parts.storage;
     this.stop();
@@ -65,7 +68,7 @@ export class ReplayCheck {
   #save(): void {
     const { applier, state, status, parts } = this.#context;
     this.stop();
-    // The state belongs to no slot in the middle of an entry, so wait for its end.
+    // If an entry is only partly applied, save after its end, because until then the state matches no slot.
     this.#isDue = applier.midEntry;
     if (this.#isDue || status.has("loading") || status.has("fenced")) return;
     this.#notedSlot = applier.slot;

@@ -25,7 +25,10 @@ const PATIENCE_TICKS = 5;
  * this many ticks to repair the state first, because the WAL may already be large at startup.
  */
 const REPAIR_TICKS = 600;
-/** The log is kept for this many ticks after all voters have applied it, because a crash can make one forget its end. */
+/**
+ * The log is kept for this many ticks after all voters have applied it, because a voter that crashes can forget the
+ * last entries that it applied.
+ */
 const AGREED_TICKS = 3;
 
 const OTHER_REPLAY =
@@ -77,7 +80,7 @@ interface Link {
   ahead: StateReport[];
   /** The last slot at which the peer and this member had the same state; -1 if none is known. */
   sameAt: number;
-  /** Like `sameAt`, but it leaves out the reports of an unconfirmed copy. */
+  /** Like `sameAt`, but ignores reports from a state that the peer copied from a snapshot and has not had confirmed. */
   vouchedAt: number;
 }
 
@@ -128,7 +131,7 @@ export class StateHashCheck {
     const { progress, recovered } = context.parts.storage;
     this.#confirmed = (progress.confirmed as Checkpoint | undefined) ?? { slot: 0 as Slot, checksum: 0 };
     this.#replay = new ReplayCheck(context);
-    // If the progress file is lost, the snapshot may be a copy.
+    // If the progress file is lost, assume that the snapshot was copied from a peer, because only that file would tell.
     if (progress.peers === null) progress.copiedSlot ??= recovered.snapshot?.slot;
     if ((recovered.snapshot?.slot ?? 0) < this.#replayEnd) deps.status.setHashVerdict("hashUnchecked");
     this.#agreedSlots = [context.core.log.deletedThrough];
@@ -180,7 +183,10 @@ export class StateHashCheck {
     );
   }
 
-  /** Marks the state as a copy, durably. A peer's snapshot of `slot` may be stored only if this resolves. */
+  /**
+   * Durably records that the state is copied from a peer's snapshot of `slot`. That snapshot may be stored only if this
+   * resolves.
+   */
   async copying(slot: Slot): Promise<void> {
     const { progress } = this.#context.parts.storage;
     progress.copiedSlot = slot;
@@ -334,7 +340,8 @@ export class StateHashCheck {
     this.#deps.status.setHashVerdict(VERDICTS[now]);
     this.#send(peers.all(), true);
     if (now === "sound") this.#pausesApply = false;
-    // Allow one more repair if the first copied data that no comparison had covered, because that may be at fault.
+    // Allow a second repair if the first one copied a snapshot whose data no hash comparison had covered yet, because
+    // that snapshot may itself have been wrong.
     const suspectsCopy = now === "wrong" && this.#isCopy && this.#copyCheckedAt !== applier.positions.loadedSlot;
     if (suspectsCopy && this.#hasRepaired && !this.#hasRetried) [this.#hasRepaired, this.#hasRetried] = [false, true];
     const staysOut = now === "wrong" && this.#hasRepaired;

@@ -43,7 +43,7 @@ export class Lag {
     return this.isKnown ? this.leastMs(nowMs) : Infinity;
   }
 
-  /** The lag that is certain, also before the first target is reached. */
+  /** A lower bound for the lag in milliseconds. Unlike `ms`, it is finite before the first measurement. */
   leastMs(nowMs: number): number {
     return Math.max(this.isKnown ? this.#tookMs : 0, this.#target === null ? 0 : nowMs - this.#sinceMs);
   }

@@ -109,7 +109,10 @@ export class MemberSnapshots {
     );
   }
 
-  /** Calls `copying` after the last chunk, and so before the storage makes the snapshot its newest. */
+  /**
+   * Passes on the chunks of a peer's snapshot, and then records that the state is a copy (`StateHashCheck.copying`).
+   * That record is thus durable before the storage makes the snapshot its newest.
+   */
   async *#copy({ slot }: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* chunks;
     await this.#deps.copying(slot);

@@ -60,7 +60,10 @@ const WINDOW_BYTES = bound("writeWindowBytes", 4 * 1024 * 1024, 500);
 const PEER_HEADSTART_MS = 500;
 /** The share of the write queue's `maxBytes` that may be filled by expensive writes which `WritePacer` holds back. */
 const PACED_SHARE = 3 / 4;
-/** How long a write with `mayLinger` waits for another, and how many may do so before they fill a slot themselves. */
+/**
+ * A write for which `ReplicatedState.mayLinger` is true waits up to `LINGER_MS` to share a slot with a later write.
+ * Once more than `MAX_LINGERING` writes wait, they are proposed at once.
+ */
 const LINGER_MS = 5;
 const MAX_LINGERING = 8;
 /** How many urgent writes a member accepts beyond `maxWrites`. */
@@ -156,7 +159,7 @@ export class WriteAdmission {
     return this.#snapshots.needsRoom || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
   }
 
-  /** How much longer the leader may leave all waiting writes here, in the hope of another one. */
+  /** How much longer the leader may delay the queued writes, so that they can share a slot with a later write. */
   get lingerMs(): number {
     const { clock, state } = this.#context;
     const leftMs = (this.#waiting[0]?.acceptedAtMs ?? -Infinity) + LINGER_MS - clock.nowMs();

@@ -32,7 +32,10 @@ const emptyCostClass = (): CostClass => ({ weight: 0, flows: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
-/** Tells the senders of commands apart. All commands that name none, such as most plain puts, are the same flow. */
+/**
+ * The flow (the unit of fairness) of a command, from its first `senderBytes` bytes, which name its sender. All commands
+ * without a sender, such as most plain puts, share one flow.
+ */
 export function flowOf(command: Uint8Array, senderBytes: number): string {
   return senderBytes === 0 ? "" : command.subarray(0, senderBytes).join();
 }

@@ -102,8 +102,9 @@ const lockFile: TryLock = (path) => {
 };
 
 /**
- * Creates the file or throws, because SQLite does not report why it cannot open one. An existing file stays unopened.
- * Another member in this process may hold its lock, and closing any descriptor of the file would release that.
+ * Throws unless the lock file can be written or created, because SQLite does not report why it cannot open a file. An
+ * existing file is not opened: another member in this process may hold its lock, and closing any descriptor of the file
+ * would release that lock.
  */
 function requireWritable(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) accessSync(path, constants.W_OK);

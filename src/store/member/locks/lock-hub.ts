@@ -10,7 +10,10 @@ export interface LockHubDeps extends WatchHubDeps {
   source(): StoreState;
 }
 
-/** A member's watches, and the contenders of all APIs that wait on it. Each lock with a waiter takes one watch. */
+/**
+ * A `WatchHub` that also serves the clients, of any API, that wait for a lock on this member. Each lock with a waiter
+ * uses one watch.
+ */
 export class LockHub extends WatchHub {
   readonly #deps: LockHubDeps;
   readonly #queues = new Map<string, LockQueue>();
@@ -33,7 +36,10 @@ export class LockHub extends WatchHub {
     return queue.wait(waiter, reader);
   }
 
-  /** Also drops the queues that nobody needs, and trims or ends the largest while all are too large together. */
+  /**
+   * Runs `WatchHub.tick`, and closes unused lock queues. While all queues together exceed `LIMITS.queueBytes`, it first
+   * trims the largest ones, and then ends them.
+   */
   override tick(): void {
     const nowMs = this.#deps.nowMs();
     const queues = [...this.#queues.values()].filter((queue) => !queue.closeIfUnused(nowMs));

@@ -12,7 +12,10 @@ import type { ChangeBatch, Waiter, Watch, WatchReader, WatchRequest } from "../.
 
 /** The memory of a contender's place, without its key. */
 const PLACE_BYTES = 128;
-/** How long a queue that took several steps to read outlasts its waiters, who may be about to repeat their requests. */
+/**
+ * How long a lock queue is kept after its last waiter has left, if reading it took several steps. The waiters may be
+ * about to repeat their requests.
+ */
 const KEPT_MS = 5_000;
 const NO_VALUE = new Uint8Array(0);
 
@@ -36,11 +39,11 @@ interface Wait extends Waiter {
 }
 
 /**
- * The contenders of one lock in their order, and those that wait on this member. It reads the lock's keys once, and
- * then follows their changes, so a handover costs the same however many wait.
+ * The contenders of one lock in their order, and the requests that wait for it on this member. It reads the lock's keys
+ * once, and then follows their changes, so the cost of a handover does not depend on the number of waiters.
  *
- * Tokens only grow, so a contender that was among the first stays there. That is why any member may grant a turn,
- * however old its state is.
+ * Contenders are ordered by fencing token, and tokens only grow, so nobody can overtake a holder. That is why any
+ * member may tell a contender that it holds the lock, however old the member's state is.
  */
 export class LockQueue implements WatchReader {
   /** The approximate memory of the places, which `LockHub` limits. */
@@ -52,14 +55,14 @@ export class LockQueue implements WatchReader {
   readonly #limit: number;
   readonly #watch: Watch;
   readonly #places = new Map<ByteString, Place>();
-  /** Each place is in one of these two. */
+  /** The contenders that hold the lock. All others are in `#behind`. */
   readonly #holders = new Set<Place>();
   readonly #behind = orderedMap<Place, undefined>((a, b) => a.token - b.token || +(a.key > b.key) - +(a.key < b.key));
-  /** By key. A key has several if its contender has repeated a request. */
+  /** The waiting requests, by the contender's key. A key has several if its contender has repeated a request. */
   readonly #waits = new Map<ByteString, Set<Wait>>();
   /** Every key that was created up to this revision has a place, unless it is gone. 0 until all are read. */
   #knownThrough = 0;
-  /** Later keys get no place; see `trim`. */
+  /** Keys with a higher fencing token than this are not tracked; see `trim`. */
   #lastToken = Infinity;
   #keptMs = 0;
   #usedMs = Infinity;
@@ -107,7 +110,10 @@ export class LockQueue implements WatchReader {
     for (const ofKey of waits) for (const { reader } of ofKey) reader.ended(error);
   }
 
-  /** If data keys contend too, frees the memory of all keys behind the last waiter, and refuses later waiters. */
+  /**
+   * Frees the memory of all keys behind the last waiter, and refuses later waiters. Only a queue in which all keys of
+   * the range contend (`#name` is null) is trimmed.
+   */
   trim(): void {
     if (this.#name !== null) return;
     [this.#lastToken, this.#keptMs] = [0, 0];
@@ -158,7 +164,7 @@ export class LockQueue implements WatchReader {
     return record !== null && (this.#name === null || lockNameOf(key, record.lease) === this.#name);
   }
 
-  /** Gives a key the place that its record calls for. Returns the key as a string. */
+  /** Adds, moves or removes a key's place in the queue to match its `record`. Returns the key as a string. */
   #update(bytes: Uint8Array, record: KeyRecord | null): ByteString {
     const key = byteStringOf(bytes);
     const [old, token] = [this.#places.get(key), this.#contends(bytes, record) ? record.createRevision : undefined];
@@ -203,7 +209,8 @@ export class LockQueue implements WatchReader {
     const [{ revision }, record, place] = [state, state.get(key), this.#places.get(name)];
     const next = { revision: revision + 1, skip: 0 };
     const own = { key, revision, previous: null };
-    // Look the key up in the state, which can be ahead of the places. One revision may delete holder and waiter.
+    // Look the waiter's key up in the state, which can be ahead of `#places`. One revision may delete both the holder's
+    // key and the waiter's, and the waiter must then not get the lock.
     if (!this.#contends(key, record) || record.createRevision !== token)
       return { next, changes: [{ ...own, record: null }] };
     const holds = place?.token === token && this.#holders.has(place);
