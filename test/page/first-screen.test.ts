@@ -78,6 +78,34 @@ it("of two members that think they lead, the one with the higher ballot wears th
   ).toBe("n1 lost the lead, and n2 took over.");
 });
 
+it("a leader that falls silent is not said to be frozen, and its death replaces that word", () => {
+  const follower = { state: "running", role: "follower", round: 1, actions: [] };
+  let story = NO_STORY;
+  const told = [{ role: "leader" }, { role: "no answer" }, { role: "-", state: "killed" }].map((first) => {
+    const nodes = [first, {}, {}].map((own, at) => ({ ...follower, name: `n${at + 1}`, ...own }));
+    return tell((story = observe(story, nodes)), nodes)[0];
+  });
+  expect(told.slice(1)).toEqual(["n1 fell silent. Who takes over?", "n1 died. Who takes over?"]);
+});
+
+it.each(["no answer", "leader"])(
+  "a leader whose role is still %s at the takeover is said to have died once it has",
+  (role) => {
+    const member = { state: "running", role: "follower", round: 1, actions: [] };
+    const successor = { role: "leader", round: 2 };
+    let story = NO_STORY;
+    const told = [
+      [{ role: "leader" }, {}],
+      [{ role }, successor],
+      [{ role: "-", state: "killed" }, successor],
+    ].map((two) => {
+      const nodes = [...two, {}].map((own, at) => ({ ...member, name: `n${at + 1}`, ...own }));
+      return tell((story = observe(story, nodes)), nodes)[0];
+    });
+    expect(told.at(-1)).toBe("n1 died, and n2 took over.");
+  },
+);
+
 it("the sentence blames no election while the members are still starting", () => {
   const role = roleOf({ name: "n1", state: "running", pid: 1, url: "", status: null });
   const nodes = [{ name: "n1", state: "running", role, round: 0, actions: [] }];

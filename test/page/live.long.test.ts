@@ -48,6 +48,15 @@ async function nextAcknowledgedWrite(page: Page): Promise<void> {
   await page.waitForRequest("**/live/writes");
 }
 
+/** Collects all further sentences of the page in its global `sentences`. */
+async function recordSentences(page: Page): Promise<void> {
+  await page.evaluate(`{
+    const story = document.querySelector(".story b");
+    window.sentences = story.textContent;
+    new MutationObserver(() => (sentences += story.textContent)).observe(story, { subtree: true, characterData: true });
+  }`);
+}
+
 /** Checks and clicks in one turn. On a busy machine, the page can lose sight of the leader in between. */
 async function killLeader(page: Page): Promise<void> {
   await page.waitForFunction(() => {
@@ -138,6 +147,18 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
       expect(errors).toEqual([]);
     },
   );
+
+  it("tells of no change after the tab was hidden", async () => {
+    const { page } = await open((await startCluster()).managerLink ?? "", { width: 360, height: 740 });
+    await nextAcknowledgedWrite(page);
+    await recordSentences(page);
+    await setHidden(page, true);
+    // The server forgets the statuses once it notices that its last page has left.
+    await page.waitForTimeout(1_000);
+    await setHidden(page, false);
+    await nextAcknowledgedWrite(page);
+    expect(await page.evaluate("sentences")).toMatch(/^(n\d leads. What if it dies\? ?)*$/);
+  });
 
   it("shows no leader and offers no action once its server is gone", async () => {
     const { page } = await open(cluster.managerLink ?? "", { width: 360, height: 740 });
@@ -251,7 +272,7 @@ describe.skipIf(!HAS_BROWSER)("the page of five members", () => {
 
     await nextAcknowledgedWrite(page);
     await killLeader(page);
-    await page.getByText(/^n\d died, n\d took over within/).waitFor();
+    await expect.poll(() => story(page), SOON).toMatch(/^n\d died, n\d took over within/);
     const [, time, unit] = /within ([\d.]+)\s(m?s)/.exec((await story(page)) ?? "") ?? [];
     expect(Number(time) * (unit === "s" ? 1_000 : 1), "the outage is not counted").toBeLessThan(
       performance.now() - regainedMs,
@@ -268,9 +289,11 @@ describe.skipIf(!HAS_BROWSER)("a cluster whose first member is gone", () => {
     const cluster = await startCluster(1);
     const { page } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
     await nextAcknowledgedWrite(page);
+    await recordSentences(page);
     await cluster.add();
     await cluster.remove("n1");
     await nextAcknowledgedWrite(page);
+    expect(await page.evaluate("sentences")).not.toMatch(/waits|majority/);
     await expect.poll(() => page.locator(".story b").textContent()).toMatch(/n2 (leads|took over)/);
   });
 

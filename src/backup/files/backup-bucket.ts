@@ -17,6 +17,7 @@ import {
   isNotImplemented,
   regionOf,
   statusOf,
+  wasRefused,
   withRetries,
 } from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
@@ -124,14 +125,20 @@ export class BackupBucket implements BackupStore {
     const claims = `${name}.claim-`;
     const claim = claims + randomUUID();
     const release = (): Promise<void> => this.remove(claim).catch(() => {});
-    await this.put(claim, new Uint8Array());
+    const releaseAndFail = async (cause: unknown): Promise<never> => {
+      await release();
+      throw cause;
+    };
+    await this.put(claim, new Uint8Array()).catch(releaseAndFail);
     const hasCondition = !(await this.#uploadBytes(claim, new Uint8Array()).catch(() => true));
     if (hasCondition) return release().then(() => upload(true));
-    const isFree = await this.#isFree(name, claims, claim).catch((error: unknown) =>
-      release().then(() => Promise.reject(error)),
-    );
-    // A failed upload leaves its claim behind, because the store may still complete it.
-    const created = isFree && (await upload(false));
+    const isFree = await this.#isFree(name, claims, claim).catch(releaseAndFail);
+    // An upload that failed without a refusal leaves its claim behind, because the store may still complete it.
+    const created =
+      isFree &&
+      (await upload(false).catch((error: unknown) =>
+        wasRefused(error) ? releaseAndFail(error) : Promise.reject(error),
+      ));
     await release();
     return created;
   }
@@ -239,13 +246,16 @@ async function configuredRegion(): Promise<string> {
 function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[], region: () => Promise<string>): S3 {
   const { env } = process;
   const ignore = (): void => {};
+  const hasEndpoint = Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]);
+  // Another store with its own keys needs nothing from EC2's metadata service. The SDK would ask it for a region.
+  if (hasEndpoint && (accessKeyId || env["AWS_ACCESS_KEY_ID"])) env["AWS_EC2_METADATA_DISABLED"] ??= "true";
   const agent = { keepAlive: true, maxSockets: 50, proxyEnv: env };
   // Allow a partial chain, because the CA that is configured for the bucket may be an intermediate one.
   const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({
     region,
     // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
-    forcePathStyle: Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]),
+    forcePathStyle: hasEndpoint,
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     maxAttempts: 1,

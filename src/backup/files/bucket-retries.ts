@@ -27,9 +27,9 @@ export interface Attempt {
 }
 
 /**
- * Retries a request to S3 after network errors, timeouts, server errors and failures to get credentials. The SDK cannot
- * do this for streamed bodies. Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A `SynodError` thrown
- * by the request is not retried.
+ * Retries a request to S3 after network errors, timeouts, server errors and failures to get a container's credentials.
+ * The SDK cannot do this for streamed bodies. Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A
+ * `SynodError` thrown by the request is not retried.
  */
 export async function withRetries<T>(
   what: string,
@@ -45,11 +45,17 @@ export async function withRetries<T>(
         const effort = tries === 1 ? "" : ` after ${tries} attempts`;
         throw new SynodError("SYNOD_ERR_BUCKET", `Cannot ${what}${effort}: ${reasonOf(error)}`, {
           missing: error.name === "NoSuchKey",
+          refused: tries === 1 && !isTransient(error),
         });
       }
       await pause(backOffMs({ firstMs, mostMs: Infinity }, tries, 0));
     }
   }
+}
+
+/** Whether a request of `withRetries` was refused at its first attempt, so that it can have no effect later. */
+export function wasRefused(error: unknown): boolean {
+  return error instanceof SynodError && error.details?.["refused"] === true;
 }
 
 async function tryOnce<T>(idleMs: number, request: (attempt: Attempt) => Promise<T>): Promise<T> {
@@ -90,6 +96,8 @@ export function regionOf(error: unknown): string | undefined {
 function isTransient(error: Error): boolean {
   // The next attempt leaves out the header that the store may lack, or goes to the bucket's region.
   if (isNotImplemented(error) || regionOf(error) !== undefined) return true;
+  // Only a container's service can recover by itself. Other sources of credentials may prompt the user each time.
+  if (error.name === "CredentialsProviderError") return containerVariable() !== undefined;
   // Amazon S3 ends a stalled upload with this error, and the status 400.
   if (error.name === "RequestTimeout") return true;
   const status = statusOf(error);
@@ -107,11 +115,14 @@ function reasonOf(error: NodeJS.ErrnoException): string {
   return `${message}${kind === undefined ? "" : ` (${kind})`}${region === undefined ? "" : `. The bucket's region is ${region}.`}`;
 }
 
+/** The name of the variable with which EKS Pod Identity or ECS points to its service for credentials, if one is set. */
+function containerVariable(): string | undefined {
+  return Object.keys(process.env).find((name) => /^AWS_CONTAINER_CREDENTIALS_(FULL|RELATIVE)_URI$/.test(name));
+}
+
 /** The SDK tries several sources, and reports only the last one. That hides a failure of EKS Pod Identity or of ECS. */
 function credentialsAdvice(): string {
-  const endpoint = Object.keys(process.env).find((name) =>
-    /^AWS_CONTAINER_CREDENTIALS_(FULL|RELATIVE)_URI$/.test(name),
-  );
+  const endpoint = containerVariable();
   const source = endpoint === undefined ? "your AWS profile or role" : `the service at ${endpoint}`;
   return `Check ${source}, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`;
 }

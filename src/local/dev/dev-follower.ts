@@ -45,6 +45,11 @@ export class DevFollower {
     return this.#cluster.list().map((node) => ({ ...node, status: statusOf(node) }));
   }
 
+  /** False while a node's first status request is in progress. That node would look as if it did not answer. */
+  get hasAskedAll(): boolean {
+    return this.#cluster.reachable().every(({ name }) => this.#statuses.has(name));
+  }
+
   /** Closes the streams and delivers the events received so far. */
   close(): void {
     clearInterval(this.#timer);

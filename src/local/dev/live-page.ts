@@ -114,10 +114,10 @@ export class LivePage {
     this.#listeners.add(listener);
     this.#follower ??= new DevFollower(
       this.#cluster,
-      () => this.#tell({ nodes: this.#nodes() }),
+      () => this.#tell(this.#nodes()),
       (events) => this.#hear(events.flatMap(liveEvent)),
     );
-    listener({ nodes: this.#nodes(), events: this.#events, isPlayground: this.#options.isPlayground });
+    listener({ ...this.#nodes(), events: this.#events, isPlayground: this.#options.isPlayground });
   }
 
   #leave(listener: Listener): void {
@@ -135,11 +135,13 @@ export class LivePage {
     this.#tell({ events: this.#events });
   }
 
-  #nodes(): LiveNode[] {
-    return (this.#follower?.nodes() ?? []).map((node) => ({
-      ...liveNode(node),
-      actions: this.#options.actionsOf(node),
-    }));
+  /** Nothing until all nodes were asked, because the page would take the missing statuses for an outage. */
+  #nodes(): Partial<LiveState> {
+    if (this.#follower?.hasAskedAll !== true) return {};
+    const nodes = this.#follower.nodes();
+    const [newest] = nodes.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
+    const voters = newest?.configuration.voters.map(({ name }) => name) ?? [];
+    return { nodes: nodes.map((node) => ({ ...liveNode(node, voters), actions: this.#options.actionsOf(node) })) };
   }
 
   #tell(news: Partial<LiveState>): void {
@@ -147,9 +149,11 @@ export class LivePage {
   }
 }
 
-function liveNode(node: ViewNode): Omit<LiveNode, "actions"> {
+/** A node that is not among known `voters` counts as a learner, even while it is down, joins or leaves. */
+function liveNode(node: ViewNode, voters: readonly string[]): Omit<LiveNode, "actions"> {
   const { name, state, status } = node;
-  return { name, state, role: roleOf(node), round: status?.ballot.round ?? 0 };
+  const role = voters.length === 0 || voters.includes(name) ? roleOf(node) : "learner";
+  return { name, state, role, round: status?.ballot.round ?? 0 };
 }
 
 /** The event as the page needs it; nothing if it is no step of an election. */

@@ -70,9 +70,9 @@ export function App(props: Props) {
         </nav>
         <ShareButton html={html} place={() => current.current} />
       </header>
-      {place.isDamaged === true && hasScript && (
+      {place.isCorrupt === true && hasScript && (
         <p role="alert">
-          <b>This link is cut off or damaged, so its moves are missing. Ask for it again.</b>
+          <b>This link is cut off or corrupt, so its moves are missing. Ask for it again.</b>
         </p>
       )}
       <Screen {...props} onMove={onMove} />

@@ -11,7 +11,7 @@ export interface Place {
   /** The index of the frame to show; null for the screen's default. */
   readonly at: number | null;
   /** Whether the link had a script that cannot be read, as when a chat program has cut it off. */
-  readonly isDamaged?: boolean;
+  readonly isCorrupt?: boolean;
 }
 
 /** The longest URL fragment that Share puts in a link. Some programs truncate longer ones, so it then saves a file. */
@@ -39,7 +39,7 @@ export async function fromHash(hash: string): Promise<Place> {
   const script = packed === null ? null : await inflate(packed).catch(() => null);
   return {
     path,
-    isDamaged: packed !== null && script === null,
+    isCorrupt: packed !== null && script === null,
     // Strip the script's comments. The page shows them as explanations, so a crafted link could fake those.
     script: script?.replaceAll(/^#.*/gm, "") ?? null,
     answers: parts.getAll("a").flatMap((answer) => {

@@ -11,10 +11,12 @@ export interface Proof {
   readonly isComplete: boolean | null;
 }
 
-/** Why a leadership ended: the majority was lost, or its leader fell and was then in this state. */
-type Cause = "outage" | Pick<LiveNode, "name" | "state">;
+type Fall = Pick<LiveNode, "name" | "state">;
 
-/** The past, which statuses do not show. Who leads now is never taken from here. */
+/** Why a leadership ended: the majority was lost, or its leader fell and was then in this state. */
+type Cause = "outage" | Fall;
+
+/** The latest changes of leader, which statuses do not show. The current leader always comes from the statuses. */
 export interface Story {
   /** The latest leadership that the page has seen. `term` counts them. */
   readonly latest: Pick<LiveNode, "name" | "round"> | null;
@@ -59,33 +61,54 @@ export function lacksMajority(nodes: readonly LiveNode[]): boolean {
   return nodes.length > 0 && activeVoters(nodes).length * 2 <= votersOf(nodes).length;
 }
 
-/** Notes when a leadership begins or ends. Returns the same object otherwise. */
+/** Notes when a leadership begins or ends, and why. */
 export function observe(story: Story, nodes: readonly LiveNode[]): Story {
+  if (nodes.length === 0) return story;
   const [leader, { latest }] = [leaderOf(nodes), story];
   const ended = latest === null ? null : causeOf(latest.name, story.ended, nodes);
-  if (leader === undefined) return ended === story.ended ? story : { ...story, ended };
+  if (leader === undefined) return { ...story, ended };
   const isSame = leader.name === latest?.name;
-  if (isSame && leader.round === latest.round && ended !== "outage")
-    return ended === null ? story : { ...story, ended: null };
-  const before = ended ?? (latest === null || isSame ? null : { name: latest.name, state: "running" });
+  if (isSame && leader.round === latest.round && ended !== "outage") {
+    const isOpen = isUnconfirmed(story.before) && story.before.name !== leader.name;
+    return { ...story, ended: null, before: isOpen ? fateOf(story.before.name, nodes) : story.before };
+  }
+  const before = ended ?? (latest === null || isSame ? null : fateOf(latest.name, nodes));
   return { latest: { name: leader.name, round: leader.round }, term: story.term + 1, before, ended: null, proof: null };
 }
 
-/** Why the leadership of `name` has ended. The first cause stays, unless an outage follows. */
+/** Why the leadership of `name` has ended. The first confirmed cause stays, unless an outage follows. */
 function causeOf(name: string, known: Cause | null, nodes: readonly LiveNode[]): Cause | null {
   if (lacksMajority(nodes)) return "outage";
+  const fate = fateOf(name, nodes);
+  const hasFallen = fate.state !== "running" && fate.state !== "claiming";
+  return hasFallen && (known === null || isUnconfirmed(known)) ? fate : known;
+}
+
+/** The state of a former leader. One that runs can also be "silent", or be "claiming" the lead in its last status. */
+function fateOf(name: string, nodes: readonly LiveNode[]): Fall {
   const node = nodes.find((each) => each.name === name);
-  const state = node === undefined ? "stopped" : isSilent(node) ? "paused" : node.state;
-  return known ?? (isRunning({ state }) ? null : { name, state });
+  if (node === undefined) return { name, state: "stopped" };
+  return { name, state: isSilent(node) ? "silent" : node.role === "leader" ? "claiming" : node.state };
+}
+
+/** Whether the fallen leader may yet turn out to be dead. Its successor can be elected before its exit is noticed. */
+function isUnconfirmed(cause: Cause | null): cause is Fall {
+  return cause !== null && cause !== "outage" && ["silent", "claiming"].includes(cause.state);
 }
 
 export function needsProof({ before, ended, proof }: Story): boolean {
   return before !== null && ended === null && proof === null;
 }
 
-const FALLS: Readonly<Record<string, string>> = { running: "lost the lead", paused: "froze", stopped: "stopped" };
+const FALLS: Readonly<Record<string, string>> = {
+  running: "lost the lead",
+  claiming: "lost the lead",
+  silent: "fell silent",
+  paused: "froze",
+  stopped: "stopped",
+};
 
-const fallOf = ({ name, state }: Exclude<Cause, "outage">): string => `${name} ${FALLS[state] ?? "died"}`;
+const fallOf = ({ name, state }: Fall): string => `${name} ${FALLS[state] ?? "died"}`;
 
 /** A headline about the cluster's state, and a line of detail. Both claim only what the page has measured. */
 export function tell(story: Story, nodes: readonly LiveNode[]): [sentence: string, detail: string] {

@@ -80,6 +80,19 @@ describe("a store that ignores If-None-Match", () => {
     expect([...fake.objects]).toEqual([[NAME, "third"]]);
   });
 
+  it.each(["its upload is refused", "the responses to its claim are lost"])("frees the name if %s", async (what) => {
+    const fake = await FakeBucket.start("ignores");
+    fake.before = (method, name, response) => {
+      if (method !== "PUT") return;
+      if (what.includes("claim")) {
+        fake.objects.set(name, "");
+        refuse(response, 504, "Timeout");
+      } else if (name === NAME) refuse(response, 403, "QuotaExceeded");
+    };
+    await expect(save(fake, "first")).rejects.toMatchObject({ code: "SYNOD_ERR_BUCKET" });
+    expect([...fake.objects]).toEqual([]);
+  });
+
   it("gets no backup if its listings lag too", async () => {
     const fake = await FakeBucket.start("ignores");
     fake.before = (method, _, response) => method === "LIST" && response.end(listing([]));

@@ -25,12 +25,17 @@ describe("the region", () => {
     expect(regionsOf(fake)).toEqual([region]);
   });
 
-  it("is that of the EC2 instance if nothing else names one", async () => {
+  it.each([
+    ["ap-south-1", undefined],
+    ["us-east-1", "tester"],
+  ])("is %s on an EC2 instance in ap-south-1, with the access key %s in its variable", async (region, key) => {
     const fake = await FakeBucket.start();
+    writeFileSync(join(fake.home, "credentials"), `[default]\n${KEYS}`);
+    vi.stubEnv("AWS_ACCESS_KEY_ID", key);
     vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", await serve((_, response) => response.end("ap-south-1")));
     vi.stubEnv("AWS_EC2_METADATA_DISABLED", undefined);
     await fake.open().list();
-    expect(regionsOf(fake)).toEqual(["ap-south-1"]);
+    expect(regionsOf(fake)).toEqual([region]);
   });
 
   it.each([301, 400])("becomes the one that the store names with the status %i", async (status) => {
@@ -54,8 +59,10 @@ describe("credentials", () => {
     return fake;
   }
 
-  it("that are missing get advice", async () => {
-    await expect((await withoutKeys()).open().list()).rejects.toThrow(/any providers.*AWS_ACCESS_KEY_ID/);
+  it("that are missing get advice at once", async () => {
+    await expect((await withoutKeys()).open().list()).rejects.toThrow(
+      /^(?!.*attempts).*any providers.*AWS_ACCESS_KEY_ID/,
+    );
   });
 
   it("of an expired SSO session get the SDK's advice", async () => {

@@ -6,7 +6,7 @@ import { BackupBucket } from "../../../src/backup/files/backup-bucket.ts";
 import { Scratch } from "../../harness/program.ts";
 import { serve } from "../../support/serve.ts";
 
-/** What a store does with `If-None-Match` on an upload. A number is the status of its error `NotImplemented`. */
+/** The reaction of a store to `If-None-Match` on an upload. A number is the status of its error `NotImplemented`. */
 export type Condition = "honors" | "ignores" | 501 | 400;
 
 /** An S3 store in memory, with the objects of one bucket. It checks no signature. */

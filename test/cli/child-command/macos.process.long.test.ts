@@ -57,11 +57,11 @@ describe.runIf(process.platform === "linux")("a job on a terminal of macOS", () 
     expect(isAlive(await run.number("neighbor"))).toBe(true);
   });
 
-  it("leaves out an older orphan, and a newer one whose environment shows that it is a stranger", async () => {
-    const stranger = `(read < go; (exec -a brewed sleep 600) & echo "worker $!."; { sleep 0.5; echo > go; } &) &`;
+  it("leaves out an older orphan, and a newer one whose environment shows that it is not ours", async () => {
+    const foreign = `(read < go; (exec -a brewed sleep 600) & echo "worker $!."; { sleep 0.5; echo > go; } &) &`;
     const { run } = await start(
       "echo > go; sleep 0.2; read < go; exit 3",
-      `(sleep 600 & echo "daemon $!."); ${stranger}`,
+      `(sleep 600 & echo "daemon $!."); ${foreign}`,
     );
     expect(await run.number("exit"), run.output).toBe(3);
     expect([await run.number("daemon"), await run.number("worker")].map(isAlive)).toEqual([true, true]);

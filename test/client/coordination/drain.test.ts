@@ -203,7 +203,10 @@ describe("a leader that throws", () => {
     });
     const result = call(connect({ clock }), work);
     await expect.poll(() => service.heldCount).toBeGreaterThan(0);
-    clock.fire(2_000);
+    for (let step = 0; step < 8; step++) {
+      clock.fire(250);
+      await new Promise(setImmediate);
+    }
     Object.assign(service, { holding: false }).release();
     await result;
     expect(work).toHaveBeenCalledTimes(2);
