@@ -106,6 +106,15 @@ it.each(["no answer", "leader"])(
   },
 );
 
+it.each([
+  [true, "Looking for the leader…"],
+  [false, "With 1 of 3 members left, the cluster waits."],
+])("with links to the silent members up (%s), the page says: %s", (isLinked, sentence) => {
+  const member = { state: "running", round: 1, actions: [], isLinked };
+  const nodes = ["follower", "no answer", "no answer"].map((role, at) => ({ ...member, name: `n${at + 1}`, role }));
+  expect(tell(NO_STORY, nodes)[0]).toBe(sentence);
+});
+
 it("the sentence blames no election while the members are still starting", () => {
   const role = roleOf({ name: "n1", state: "running", pid: 1, url: "", status: null });
   const nodes = [{ name: "n1", state: "running", role, round: 0, actions: [] }];

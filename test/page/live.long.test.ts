@@ -231,6 +231,13 @@ describe.skipIf(!HAS_BROWSER)("the page of five members", () => {
   let cluster: LocalCluster;
   beforeAll(async () => void (cluster = await startCluster(5)));
   const signal = (name: string, sent: NodeJS.Signals) => process.kill(cluster.node(name).pid as number, sent);
+  beforeEach(async () => {
+    for (const { name, pid, state } of cluster.list()) {
+      if (pid === null) await cluster.start(name);
+      else if (state === "paused") await cluster.resume(name);
+      else signal(name, "SIGCONT");
+    }
+  });
   const ways: Record<string, Record<"lose" | "regain", (name: string) => unknown>> = {
     killed: { lose: (name) => cluster.kill(name), regain: (name) => cluster.start(name) },
     stopped: { lose: (name) => cluster.stop(name), regain: (name) => cluster.start(name) },
@@ -270,6 +277,7 @@ describe.skipIf(!HAS_BROWSER)("the page of five members", () => {
       .toMatch(/^The majority is back, n\d leads after a pause of .* nothing was lost/);
     expect(await story(page)).toContain(`${await leaderByStatus(survivor)} leads`);
 
+    await expect.poll(() => page.locator(".owl.asleep, .owl.dead").count(), SOON).toBe(0);
     await nextAcknowledgedWrite(page);
     await killLeader(page);
     await expect.poll(() => story(page), SOON).toMatch(/^n\d died, n\d took over within/);
@@ -277,7 +285,6 @@ describe.skipIf(!HAS_BROWSER)("the page of five members", () => {
     expect(Number(time) * (unit === "s" ? 1_000 : 1), "the outage is not counted").toBeLessThan(
       performance.now() - regainedMs,
     );
-    for (const { name, pid } of cluster.list()) if (pid === null) await cluster.start(name);
     await page.close();
   });
 });

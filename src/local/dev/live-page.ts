@@ -139,9 +139,8 @@ export class LivePage {
   #nodes(): Partial<LiveState> {
     if (this.#follower?.hasAskedAll !== true) return {};
     const nodes = this.#follower.nodes();
-    const [newest] = nodes.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
-    const voters = newest?.configuration.voters.map(({ name }) => name) ?? [];
-    return { nodes: nodes.map((node) => ({ ...liveNode(node, voters), actions: this.#options.actionsOf(node) })) };
+    const statuses = nodes.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
+    return { nodes: nodes.map((node) => ({ ...liveNode(node, statuses), actions: this.#options.actionsOf(node) })) };
   }
 
   #tell(news: Partial<LiveState>): void {
@@ -149,11 +148,14 @@ export class LivePage {
   }
 }
 
-/** A node that is not among known `voters` counts as a learner, even while it is down, joins or leaves. */
-function liveNode(node: ViewNode, voters: readonly string[]): Omit<LiveNode, "actions"> {
+/** `statuses` are those of all nodes, with the most advanced first. */
+function liveNode(node: ViewNode, statuses: readonly Status[]): Omit<LiveNode, "actions"> {
   const { name, state, status } = node;
-  const role = voters.length === 0 || voters.includes(name) ? roleOf(node) : "learner";
-  return { name, state, role, round: status?.ballot.round ?? 0 };
+  const voters = statuses[0]?.configuration.voters ?? [];
+  // A node that is no voter counts as a learner, even while it is down, joins or leaves.
+  const role = voters.length === 0 || voters.some((voter) => voter.name === name) ? roleOf(node) : "learner";
+  const isLinked = statuses.some(({ peers }) => peers.some((peer) => peer.name === name && peer.link === "up"));
+  return { name, state, role, round: status?.ballot.round ?? 0, isLinked };
 }
 
 /** The event as the page needs it; nothing if it is no step of an election. */

@@ -7,6 +7,8 @@ export interface LiveNode {
   readonly role: string;
   /** The round of the highest ballot that this node has promised. */
   readonly round: number;
+  /** Whether another node reports a working link to this one. */
+  readonly isLinked?: boolean;
   readonly actions: readonly string[];
 }
 

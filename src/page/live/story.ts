@@ -47,10 +47,10 @@ export function leaderOf(nodes: readonly LiveNode[]): LiveNode | undefined {
   return lacksMajority(nodes) ? undefined : claimantOf(nodes);
 }
 
-/** A silent member counts while somebody leads, because it may only be out of this page's reach. */
+/** A silent member counts while somebody leads or is linked to it, because it may only be slow to answer this page. */
 function activeVoters(nodes: readonly LiveNode[]): LiveNode[] {
   const isLed = claimantOf(nodes) !== undefined;
-  return votersOf(nodes).filter((node) => isRunning(node) && (isLed || !isSilent(node)));
+  return votersOf(nodes).filter((node) => isRunning(node) && (isLed || !isSilent(node) || node.isLinked === true));
 }
 
 function votersOf(nodes: readonly LiveNode[]): LiveNode[] {
