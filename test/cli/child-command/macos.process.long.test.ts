@@ -30,7 +30,13 @@ async function start(script: string, before: string = ":"): Promise<{ run: JobRu
   const { url } = await startApi();
   const home = scratch.directory();
   await writeFile(join(home, "hide.mjs"), HIDE_PROC);
-  await writeFile(join(home, "synod"), `${before}\nexec ${process.execPath} --import ${home}/hide.mjs ${MAIN} "$@"`);
+  // The script starts before the pipe `go` is created below.
+  const lines = [
+    "until [ -p go ]; do sleep 0.05; done",
+    before,
+    `exec ${process.execPath} --import ${home}/hide.mjs ${MAIN} "$@"`,
+  ];
+  await writeFile(join(home, "synod"), lines.join("\n"));
   const PATH = `${writeStandIns(home, { ps: PS, setsid: "exit 127" })}:${process.env["PATH"]}`;
   const env = { PATH, SYNOD: `bash ${home}/synod` };
   const run = new JobRun({ args: "lock --ttl 6 job", script, endpoint: url, session: "on a terminal", env });
