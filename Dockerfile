@@ -58,8 +58,10 @@ RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,t
 COPY LICENSE ./
 COPY bin ./bin
 COPY --from=compiled /opt/synod/dist ./dist
+# The help loads the code of all commands, which fills the compile cache. A portable one serves every user id.
 # COPY keeps the modes of the clone. Under a umask such as 027, only root could read its files.
-RUN chmod -R u=rwX,go=rX . && chmod 755 bin/*
+RUN NODE_COMPILE_CACHE=.cache NODE_COMPILE_CACHE_PORTABLE=1 node dist/main.js --help > /dev/null \
+  && chmod -R u=rwX,go=rX . && chmod 755 bin/*
 
 FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \
@@ -84,6 +86,8 @@ COPY --from=installed /opt/synod /opt/synod
 # For `kubectl exec` and `docker exec`: commands ask the member in the same container. A member's pod can write
 # only to its volume, which it has at /var/lib/synod.
 ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400 SYNOD_REVERT_DIR=/var/lib/synod/reverts
+# Commands start sooner with the compile cache. It is code, so only root may write to it.
+ENV NODE_COMPILE_CACHE=/opt/synod/.cache NODE_COMPILE_CACHE_PORTABLE=1
 USER 65532:65532
 WORKDIR /opt/synod
 EXPOSE 7400

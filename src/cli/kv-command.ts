@@ -4,6 +4,7 @@ import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
 import { parseClusterId, parseSince, parseTimelineId, timeOption, withPoint } from "./restore-point.ts";
 import { requireDirectoryPrefix, withEndpoint } from "./shared-options.ts";
+import { wantedOrAll } from "./root-command.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
 const TRANSACTION_HELP = `
@@ -14,12 +15,9 @@ Example: take a seat if it is free, or else see who has it
     "else": [{ "get": "seats/12" }]
   }' | synod kv txn`;
 
-export function kvCommand(): Command {
-  const kv = new Command("kv")
-    .description("read, write, list, export, import, apply and revert keys")
-    .addHelpText("afterAll", EXIT_CODES_HELP);
-  const commands = [
-    readCommand("get").description("print the value of a key").argument("<key>").action(get),
+const SUBCOMMANDS: Readonly<Record<string, () => Command>> = {
+  get: () => readCommand("get").description("print the value of a key").argument("<key>").action(get),
+  put: () =>
     keyCommand("put")
       .description("write a key; without a value, read it from standard input")
       .argument("[value]", "the value; - stands for standard input, except after --")
@@ -28,6 +26,7 @@ export function kvCommand(): Command {
         new Option("--ttl <duration>", "delete the key after this time").argParser(parsePeriod).conflicts("lease"),
       )
       .action(async (key, value, flags, command) => (await import("./kv/write.ts")).put(key, value, flags, command)),
+  del: () =>
     keyCommand("del")
       .description("delete a key, or all keys with a prefix")
       .addOption(
@@ -37,22 +36,26 @@ export function kvCommand(): Command {
         ).conflicts("prevRevision"),
       )
       .action(async (key, flags, command) => (await import("./kv/write.ts")).del(key, flags, command)),
+  list: () =>
     readCommand("list")
       .description("list keys with their sizes, times and authors, or with their values")
       .argument("[prefix]", "list only keys with this prefix", "")
       .option("--values", "print each key, a tab and its value")
       .option("--limit <count>", "list at most this many keys", parsePositive)
       .action(async (text, flags) => (await import("./kv/read.ts")).list(text, flags)),
+  txn: () =>
     writeCommand("txn")
       .description("run a transaction: check, change and read several keys at once")
       .argument("[file]", "the transaction as JSON; - stands for standard input", "-")
       .addHelpText("after", TRANSACTION_HELP)
       .action(async (file, flags) => (await import("./kv/transaction.ts")).txn(file, flags)),
+  export: () =>
     revisionCommand("export")
       .description("print keys and values as of one moment, with the remaining time of each TTL")
       .argument("[prefix]", "export only keys with this prefix", "")
       .option("--dir <dir>", "write one file for each key into this directory")
       .action(async (text, flags, command) => (await import("./kv/export.ts")).exportKeys(text, flags, command)),
+  import: () =>
     withLimit(planCommand("import"))
       .description("write the keys of an export, except those on a granted lease; it asks before it overwrites a value")
       .argument(
@@ -61,9 +64,11 @@ export function kvCommand(): Command {
         "-",
       )
       .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
+  diff: () =>
     withDirectory(withEndpoint(new Command("diff")))
       .description("show how the files of a directory differ from the keys of a prefix")
       .action(async (text, path, flags) => (await import("./kv/apply.ts")).diff(text, path, flags)),
+  apply: () =>
     withDirectory(planCommand("apply"))
       .description("write the files of a directory to the keys of a prefix; it shows the diff and asks first")
       .option("--prune", "also delete the keys that have no file")
@@ -73,6 +78,7 @@ export function kvCommand(): Command {
         parseDigest,
       )
       .action(async (text, path, flags, command) => (await import("./kv/apply.ts")).apply(text, path, flags, command)),
+  history: () =>
     withEndpoint(new Command("history"))
       .description("show who changed the keys of a prefix, when and how: the latest and the largest writes")
       .argument("[prefix]", "list only writes to keys with this prefix", "")
@@ -85,9 +91,14 @@ export function kvCommand(): Command {
         parseTimelineId,
       )
       .action(async (text, flags, command) => (await import("./kv/history.ts")).history(text, flags, command)),
-    revertCommand(),
-  ];
-  for (const command of commands) kv.addCommand(command);
+  revert: () => revertCommand(),
+};
+
+export function kvCommand(wanted?: string): Command {
+  const kv = new Command("kv")
+    .description("read, write, list, export, import, apply and revert keys")
+    .addHelpText("afterAll", EXIT_CODES_HELP);
+  for (const [, build] of wantedOrAll(Object.entries(SUBCOMMANDS), wanted)) kv.addCommand(build());
   return kv;
 }
 

@@ -1,6 +1,6 @@
-// Some commands start Node.js a second time, so this file imports only what it needs to decide that.
 import { ignoreHangupUnderNohup } from "../base/system/nohup.ts";
 import { hasReadableArguments } from "./process-input.ts";
+import { runProgram } from "./run-program.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signals.ts";
 
 /** Besides a member, these commands collect garbage or lock a data directory, so they need `NODE_FLAGS`. */
@@ -17,7 +17,8 @@ async function main(): Promise<void> {
   if (process.argv.slice(2).join(" ") === "etcd --version")
     return (await import("../etcd/command/print-version.ts")).printVersion();
   const isMember = ["node", "etcd"].includes(process.argv[2] ?? "");
-  const command = `${commandWords(process.argv.slice(2)).join(" ")} `;
+  const words = commandWords(process.argv.slice(2));
+  const command = `${words.join(" ")} `;
   // Restart Node.js only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
   if ((isMember || NEEDS_FLAGS.test(command)) && hasReadableArguments(process.argv)) {
     const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
@@ -27,7 +28,7 @@ async function main(): Promise<void> {
   // The interactive commands stop with their terminal even under `nohup`.
   if (!/^(dev|chaos|view) /.test(command)) ignoreHangupUnderNohup();
   endOnSignalsAsProcess1();
-  await (await import("./run-program.ts")).runProgram(command.split(" ")[0], isMember);
+  await runProgram(words, isMember);
 }
 
 /** Node.js ends once nothing is left to wait for. That must not look like success while the command is unfinished. */

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { rootCommand } from "./root-command.ts";
+import { rootCommand, wantedOrAll } from "./root-command.ts";
 
-type Load = () => Promise<() => Command>;
+type Load = () => Promise<(subcommand?: string) => Command>;
 
 /** All commands, by their heading in the help. */
 const GROUPS: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
@@ -40,20 +40,20 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
 };
 
 /**
- * Loads the code of the command `name`, and returns a function that builds the command line with it. If there is no
- * such command, it loads all, for the help and for suggestions. `completion` lists them all too.
+ * Loads the code of the command that `words` name, such as `kv get`, and returns a function that builds the command
+ * line with it. `completion` lists all commands, so it needs them all.
  */
-export async function loadProgram(name = ""): Promise<(finished?: AbortSignal) => Command> {
+export async function loadProgram([name, subcommand]: readonly string[] = []): Promise<
+  (finished?: AbortSignal) => Command
+> {
   const all = Object.entries(GROUPS).flatMap(([heading, group]) =>
-    Object.entries(group).map(([each, load]) => ({ heading, each, load })),
+    Object.entries(group).map(([each, load]) => [each, heading, load] as const),
   );
-  const named = all.filter(({ each }) => each === name && name !== "completion");
-  const loaded = await Promise.all(
-    (named.length > 0 ? named : all).map(async ({ heading, load }) => ({ heading, build: await load() })),
-  );
+  const rows = name === "completion" ? all : wantedOrAll(all, name);
+  const loaded = await Promise.all(rows.map(async ([each, heading, load]) => ({ each, heading, build: await load() })));
   return (finished) =>
     rootCommand(
-      loaded.map(({ heading, build }) => build().helpGroup(heading)),
+      loaded.map(({ each, heading, build }) => build(each === name ? subcommand : undefined).helpGroup(heading)),
       finished,
     );
 }

@@ -37,6 +37,15 @@ export function rootCommand(commands: readonly Command[], finished?: AbortSignal
   return program;
 }
 
+/**
+ * The row of the command `wanted`, so that only that one is loaded and built. If there is no such command, it returns
+ * all rows, for the help and for suggestions.
+ */
+export function wantedOrAll<Row extends readonly [string, ...unknown[]]>(rows: Row[], wanted?: string): Row[] {
+  const row = rows.find(([name]) => name === wanted);
+  return row === undefined ? rows : [row];
+}
+
 /** The subcommands that the help lists, without `help` itself. */
 export function publicCommands(command: Command): Command[] {
   const visible = command.createHelp().visibleCommands(command);

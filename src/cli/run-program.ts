@@ -8,8 +8,8 @@ import { rootCommand } from "./root-command.ts";
 /** How often `stopWithLauncher` checks that the launcher is alive. */
 const CHECK_MS = 100;
 
-/** Runs the command line, whose first word is `name`. */
-export async function runProgram(name: string | undefined, isMember: boolean): Promise<void> {
+/** Runs the command line, which has these `words` besides its options. */
+export async function runProgram(words: readonly string[], isMember: boolean): Promise<void> {
   endWhenOutputFails(isMember);
   stopWithLauncher();
   // Replace Node's HTTP agent, which uses a proxy under NODE_USE_ENV_PROXY. A corporate proxy can reach neither this
@@ -21,7 +21,7 @@ export async function runProgram(name: string | undefined, isMember: boolean): P
   try {
     requireReadableArguments(process.argv);
     const asksVersion = ["--version", "-V"].includes(process.argv[2] ?? "");
-    const program = asksVersion ? rootCommand([]) : (await loadProgram(name))(finished.signal);
+    const program = asksVersion ? rootCommand([]) : (await loadProgram(words))(finished.signal);
     await program.parseAsync(process.argv);
   } catch (error) {
     process.exitCode = reportFailure(error);

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import type { PeerStatus, Status } from "../api/service.ts";
 import type { Members } from "../api/types.ts";
 import { ballotText } from "../paxos/ballot.ts";
+import { compareMemberNames } from "../paxos/ids.ts";
 import { fetchStatus, MemberClient } from "../engine/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
@@ -39,7 +40,7 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   const { voters, learners } = status.configuration;
   const own = [...voters, ...learners].find(({ id }) => id === status.id);
   rows.push(statusRow(status.name, status, own?.address ?? new URL(endpoint).host, ""));
-  rows.sort(([a = ""], [b = ""]) => a.localeCompare(b, "en", { numeric: true }));
+  rows.sort(([a = ""], [b = ""]) => compareMemberNames(a, b));
   process.stdout.write(formatTable(HEAD, rows) + statusNotes({ first: status, others, given }));
 }
 

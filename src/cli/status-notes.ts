@@ -6,6 +6,7 @@ import type { PeerStatus, Status } from "../api/service.ts";
 import { formatPeers } from "../engine/bootstrap/peer-list.ts";
 import { explainOldCopies } from "../engine/cluster/copied-directory-advice.ts";
 import { explainLostVoters } from "../engine/cluster/lost-voters.ts";
+import { compareMemberNames } from "../paxos/ids.ts";
 import type { ArchiveStatus } from "../engine/cluster/types.ts";
 
 /**
@@ -28,7 +29,7 @@ export function statusNotes({ first, others, given }: Answers): string {
   const listed = [first, ...others.flatMap(({ found }) => found ?? [])];
   const unlisted = given.filter(({ cluster }) => cluster === null || cluster === first.cluster);
   const answered = [...new Map([...unlisted, ...listed].map((each) => [each.id, each])).values()];
-  answered.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  answered.sort((a, b) => compareMemberNames(a.name, b.name));
   const { refusals } = listed.find(({ role }) => role === "leader") ?? first;
   return [
     originNote(first),

@@ -1,5 +1,6 @@
 import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
 import { editDistance } from "../base/input/nearest.ts";
+import { hasControlCharacter } from "../base/text/printable.ts";
 
 /**
  * The names of options and arguments that may be any text, even empty. `kv del --prefix ""` is still refused, because
@@ -49,7 +50,7 @@ function checkFirst(taker: Option | Argument, isOption: boolean): void {
     // Refuse an empty value, as from an unset shell variable. As a path, it would mean the current directory.
     if (text === "") throw new InvalidArgumentError("It must not be empty.");
     if (NON_EMPTY_TEXT.has(name)) return parse(text, earlier);
-    if (text.trim() === "" || /\p{Cc}/u.test(text))
+    if (text.trim() === "" || hasControlCharacter(text))
       throw new InvalidArgumentError("It must not be blank, or have a line break or another control character.");
     // Refuse a value that looks like an option: in `--data $UNSET --yes`, `--yes` would become the value of `--data`.
     if (isOption && text.startsWith("--")) throw new InvalidArgumentError("It looks like an option, not like a value.");

@@ -32,6 +32,12 @@ export function isClusterId(text: string): boolean {
   return ID_PATTERN.test(text);
 }
 
+/** Sorts members by name, with `n2` before `n10`. `Intl.Collator` would take a tenth of the time of `synod status`. */
+export function compareMemberNames(left: string, right: string): number {
+  const [a = "", b = ""] = [left, right].map((name) => name.replace(/\d+/g, (digits) => digits.padStart(255, "0")));
+  return Number(a > b) - Number(a < b);
+}
+
 /** Whether `text` can be the name of a member. */
 export function isMemberName(text: string): boolean {
   return NAME_PATTERN.test(text) && text.isWellFormed();

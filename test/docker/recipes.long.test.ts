@@ -33,6 +33,14 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
       expect(await type(`docker run --rm --read-only ${user} synod-test:dev --version`)).toMatch(/\d+\.\d+\.\d+/);
   });
 
+  it.each(["65532", "12345:0"])("build an image whose compile cache user %s can use, but not change", async (user) => {
+    const run = `docker run --rm --user ${user} -e NODE_DEBUG_NATIVE=COMPILE_CACHE`;
+    const log = await type(`${run} synod-test:dev kv get --help 2>&1`);
+    expect(log).toMatch(/kv-command.* was accepted/);
+    expect(log).not.toMatch(/rejected|mismatch/);
+    expect(await type(`${run} --entrypoint find synod-test:dev /opt/synod/.cache -writable`)).toBe("");
+  });
+
   it("build an image with the license of each library, whether it is installed or bundled", async () => {
     const inImage = async (command: string) =>
       (await type(`docker run --rm --entrypoint env synod-test:dev ${command}`)).split("\n");

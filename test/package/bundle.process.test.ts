@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
 import { bundle } from "../../tools/bundle/bundle.mjs";
@@ -108,6 +108,31 @@ it.for(["kv get k", "status", "lock job -- true", "--endpoint 127.0.0.1:1 locks"
     expect(modules?.filter((module) => /^NativeModule (tls|zlib|https|child_process)$/.test(module))).toEqual([]);
   },
 );
+
+it.for([
+  ["kv get", 12],
+  ["status", 21],
+  ["lock", 39],
+] as const)("synod %s opens at most %i files", async ([words, most]) => {
+  const preload = join(scratch.directory(), "report.cjs");
+  writeFileSync(preload, "process.on('exit', () => console.log(Object.keys(require.cache).length))");
+  const line = ["--require", preload, join(ROOT, "dist/main.js"), ...words.split(" "), "--help"];
+  const program = new Program([process.execPath, ...line]);
+  expect(await program.ended).toBe(0);
+  expect(Number(program.output.trimEnd().split("\n").at(-1))).toBeLessThanOrEqual(most);
+});
+
+it("no library loads the command line, or changes how an application's stack traces look", async () => {
+  const entries = Object.values(synod.exports).filter((entry) => typeof entry !== "string");
+  const files = new Map((await bundle(entries, { main: "cli/main.ts" })).files);
+  const reached = new Set(entries.map((entry) => basename(entry.default)));
+  // A loop over a Set also visits what it adds.
+  for (const name of reached)
+    for (const [, inner = ""] of files.get(name)?.matchAll(/require\("\.\/([^"]+)"\)/g) ?? []) reached.add(inner);
+  const sources = [...reached].flatMap((name) => JSON.parse(files.get(`${name}.map`) ?? "{}").sources ?? []);
+  expect(sources).toContain("../src/client/client.ts");
+  expect(sources.filter((source) => /source-traces|\/commander\/|src\/cli\//.test(source))).toEqual([]);
+});
 
 it("the bundled simulator replaces the randomness of node:crypto", async () => {
   const script = `import { randomUUID } from "node:crypto";

@@ -11,7 +11,7 @@ import { ROOT } from "../harness/paths.ts";
 
 const RUNS = 9;
 const TICK_MS = 10;
-/** The image has no compile cache. Extra certificates would slow down the empty Node.js. */
+/** A package of another user has no compile cache. Extra certificates would slow down the empty Node.js. */
 const ENV = { NODE_DISABLE_COMPILE_CACHE: "1", NODE_EXTRA_CA_CERTS: "" };
 
 const scratch = new Scratch();

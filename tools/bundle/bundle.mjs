@@ -6,6 +6,7 @@ import { EXTERNALS } from "./externals.mjs";
 import { lazyModules } from "./lazy-modules.mjs";
 import { licenseFiles } from "./licenses.mjs";
 import { ROOT } from "./sources.cjs";
+import { startChunks } from "./start-chunks.mjs";
 
 const SRC = join(ROOT, "src");
 const { engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
@@ -21,6 +22,9 @@ const LEFT_OUT = [
 
 /** No library starts the programs in these directories. */
 const ONLY_FOR_COMMANDS = [join("backup", "archiver"), join("cli", "child-command")];
+
+/** These threads start often, and need little. */
+const THREADS = ["cli/child-command/command-thread-main.ts", "engine/storage/disk/disk-thread-main.ts"];
 
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own directory. */
 function findPrograms(leftOut) {
@@ -61,6 +65,7 @@ function onlyLines({ version, sources, mappings }) {
 export async function bundle(entries, commands = {}) {
   const libraries = entries.map((entry) => [basename(entry.default, ".js"), join(ROOT, entry["synod-source"])]);
   const programs = { ...commands, ...findPrograms(Object.keys(commands).length > 0 ? [] : ONLY_FOR_COMMANDS) };
+  const threads = THREADS.map((file) => join(SRC, file));
   const contained = new Set();
   const { output } = await build({
     cwd: SRC,
@@ -70,11 +75,13 @@ export async function bundle(entries, commands = {}) {
     external: [...EXTERNALS, ...LEFT_OUT],
     plugins: [traceSources(programs), notePackages(contained), lazyModules()],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
+    preserveEntrySignatures: "allow-extension",
     write: false,
     output: {
       dir: join(ROOT, "dist"),
       format: "cjs",
       strict: true,
+      codeSplitting: { groups: [startChunks(join(SRC, "cli/main.ts"), [libraries.map(([, path]) => path), threads])] },
       // A process that runs during a build keeps finding the chunks of its own build.
       chunkFileNames: "[name]-[hash].js",
       sourcemap: true,

@@ -1,6 +1,10 @@
 import { isUtf8 } from "node:buffer";
 
-const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+// Unicode's classes are spelled out, because a regular expression with `\p` slows down the start of each command.
+/** The class Cc. */
+const CC = String.raw`\0-\x1f\x7f-\x9f`;
+/** The classes Cc, Zl, Zp and Bidi_Control. */
+const CONTROL = new RegExp(String.raw`[${CC}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]`, "g");
 
 const ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
@@ -13,6 +17,10 @@ export function printable(text: string): string {
     const code = character.charCodeAt(0).toString(16);
     return ESCAPES[character] ?? (code.length > 2 ? `\\u${code.padStart(4, "0")}` : `\\x${code.padStart(2, "0")}`);
   });
+}
+
+export function hasControlCharacter(text: string): boolean {
+  return new RegExp(`[${CC}]`).test(text);
 }
 
 /** JSON on one line. `JSON.stringify` alone escapes only the control characters below the space. */

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { badRequest } from "../../base/input/checks.ts";
+import { hasControlCharacter } from "../../base/text/printable.ts";
 import { send } from "../../engine/calls/http-call.ts";
 import { callMember } from "../endpoint.ts";
 import { requireNoTerminal } from "../output.ts";
@@ -22,12 +23,12 @@ export async function get(key: string, flags: ReadFlags): Promise<void> {
     if (revision !== undefined) url.searchParams.set("revision", String(revision));
     return send({ method: "GET", url, timeoutMs: CALL_MS });
   });
-  if (!isPrintable(body)) requireNoTerminal("The value");
+  if (process.stdout.isTTY && !isPrintable(body)) requireNoTerminal("The value");
   process.stdout.write(body);
   if (process.stdout.isTTY) process.stdout.write("\n");
 }
 
 /** Whether a terminal would display the value verbatim. Terminals interpret some control characters. */
 function isPrintable(value: Buffer): boolean {
-  return isUtf8(value) && !/[^\P{Cc}\t\r\n]/u.test(value.toString("utf8"));
+  return isUtf8(value) && !hasControlCharacter(value.toString("utf8").replace(/[\t\r\n]/g, ""));
 }

@@ -38,7 +38,7 @@ export function sizeHeap(): void {
 
 /**
  * Replaces the program with a Node.js that has `NODE_FLAGS` and `flags`, because V8 reads its flags only at the start.
- * The pid and the standard streams stay the same. Call it before anything else has been loaded or opened.
+ * The pid and the standard streams stay the same. Call it before anything else has been opened.
  *
  * It returns only if the process has all those flags, or cannot be replaced.
  */

@@ -1,0 +1,31 @@
+/**
+ * A group for the bundler's `codeSplitting`, which keeps what every command loads in a few chunks. Left to itself, the
+ * bundler makes dozens of small ones, and Node.js takes longer to find and open such a file than to run it.
+ *
+ * `main` is the file of the command line. Each of `others` is a list of files that must not load the rest of the
+ * command line, so the modules that they share with it get chunks of their own.
+ */
+export function startChunks(main, others) {
+  let graphs;
+  const name = (id, context) => {
+    graphs ??= [
+      allImports([main], (each) => context.getModuleInfo(each)?.importedIds),
+      ...others.map((files) =>
+        allImports(files, (each) => {
+          const info = context.getModuleInfo(each);
+          return info && [...info.importedIds, ...info.dynamicallyImportedIds];
+        }),
+      ),
+    ];
+    return graphs[0].has(id) ? `start-${graphs.map((ids) => Number(ids.has(id))).join("")}` : null;
+  };
+  return { name, debugName: "start", includeDependenciesRecursively: false };
+}
+
+/** The modules that `files` import, also through other modules. */
+function allImports(files, importsOf) {
+  const ids = new Set(files.flatMap((file) => importsOf(file) ?? []));
+  // A loop over a Set also visits what it adds.
+  for (const id of ids) for (const inner of importsOf(id) ?? []) ids.add(inner);
+  return ids;
+}
