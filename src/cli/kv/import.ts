@@ -11,6 +11,7 @@ import { count, quoteBytes } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { keyText } from "../../client/values/key-text.ts";
 import { compareKeys, keyAfter } from "../../store/key-range.ts";
+import { getQuery } from "../../store/queries.ts";
 import type { RangeItem } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
 import { narrator, withProgress } from "../progress.ts";
@@ -71,8 +72,12 @@ type Found = Record<"total" | "same" | "overwritten" | "leased" | "withExtras", 
 function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): Promise<Found> {
   return withProgress("comparing", async (report) => {
     const found = { total: 0, same: 0, overwritten: 0, leased: 0, withExtras: 0, skipped: new Skipped() };
+    let records: RangeItem[] = [];
     for await (const batch of inBatches(pairs)) {
-      const records = await recordsOf(client, batch);
+      // The reads of a batch take one round trip together. A count can spare them, so try it if the last batch was new.
+      const asked = records.length === 0 && (await isVacant(client, batch)) ? [] : batch;
+      const results = await Promise.all(asked.map(({ key }) => client.read(getQuery(key), {})));
+      records = results.flatMap(({ items }) => items);
       const lines = await pairsOf(records, ttlsIn(client, "import"));
       const present = new Map(records.map((record, at) => [keyText(record.key), { ...record, ...lines[at] }]));
       for (const { key, value, ttlMs, leased, hasExtras, isDirectory } of batch) {
@@ -99,24 +104,14 @@ function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): P
   });
 }
 
-/**
- * The current records of a batch's keys, read as one range. Falls back to reading keys one by one if that range holds
- * too many other keys, or the client may not read all of it.
- */
-async function recordsOf(client: RawClient, batch: readonly Pair[]): Promise<RangeItem[]> {
+/** Whether the range that a batch spans is known to have no keys. The client may not be allowed to read all of it. */
+async function isVacant(client: RawClient, batch: readonly Pair[]): Promise<boolean> {
   const keys = batch.map(({ key }) => key).sort(compareKeys);
   const range = { start: keys[0] as Uint8Array, end: keyAfter(keys.at(-1) as Uint8Array) };
-  const { items, more } = await client
-    .read({ type: "range", ...range, revision: 0, limit: 2 * keys.length }, {})
-    .catch((error: unknown) => {
-      if (!hasCode(error, "SYNOD_ERR_FORBIDDEN")) throw error;
-      return { items: [], more: true };
-    });
-  const rest = more ? keys.filter((key) => compareKeys(key, items.at(-1)?.key ?? Buffer.of()) > 0) : [];
-  const singles = await Promise.all(rest.map(async (key) => ({ key, record: await client.get(key) })));
-  const wanted = new Set(keys.map(keyText));
-  return [
-    ...items.filter(({ key }) => wanted.has(keyText(key))),
-    ...singles.flatMap(({ key, record }) => (record === null ? [] : { ...record, key })),
-  ];
+  try {
+    return (await client.read({ type: "range", ...range, revision: 0, limit: 1, only: "count" }, {})).count === 0;
+  } catch (error) {
+    if (!hasCode(error, "SYNOD_ERR_FORBIDDEN")) throw error;
+    return false;
+  }
 }
