@@ -10,7 +10,8 @@ import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-
  *
  *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
  *               flags: 1 begin at the position, not with the next change; 2 puts only; 4 deletes only;
- *               2 and 4 together: leased keys only; 8 without the previous records
+ *               2 and 4 together: leased keys only; 8 without the previous records; 16 omit values, which
+ *               members of 0.1.0 ignore
  *     unwatch   op u8, id u32 of the watch
  *
  * The member responds with
@@ -22,8 +23,8 @@ import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-
  *     error     ends the watch, or refuses it; nothing follows
  *
  *     position  revision u53, skip u32          see HistoryPosition
- *     change    flags u8 (1 put, 2 has a previous record, 4 a deletion with a stamp), revision u53, key bytes,
- *               record if put, previous record, stamp
+ *     change    flags u8 (1 put, 2 has a previous record, 4 a deletion with a stamp, 8 values are omitted),
+ *               revision u53, key bytes, record if put, previous record, stamp, the omitted values' size u32
  *
  * Everything before the next position has then been sent. Without changes, the message only reports progress. The
  * changes of a revision are in one message, unless they are very many or very large: the revision is complete once the
@@ -34,10 +35,12 @@ const AT_POSITION = 1;
 /** The filters of a watch. Neither reorder nor extend them: the flag bits 2 and 4 of a request hold their index. */
 const FILTERS = [undefined, "puts", "deletes", "leased"] as const;
 const WITHOUT_PREVIOUS = 8;
+const OMITS_VALUES = 16;
 
 const PUT = 1;
 const HAS_PREVIOUS = 2;
 const HAS_STAMP = 4;
+const HAS_OMITTED = 8;
 const MINIMUM_CHANGE_BYTES = 13;
 
 /** The parameters of a watch request. If `from` is null, the watch begins with the next change. */
@@ -46,8 +49,9 @@ export interface WatchOptions extends WatchRequest {
   readonly previous: boolean;
 }
 
-export function writeWatchOptions(writer: ByteWriter, { start, end, from, only, previous }: WatchOptions): void {
-  const filter = FILTERS.indexOf(only) << 1;
+export function writeWatchOptions(writer: ByteWriter, options: WatchOptions): void {
+  const { start, end, from, only, previous, omitsValues } = options;
+  const filter = (FILTERS.indexOf(only) << 1) | (omitsValues ? OMITS_VALUES : 0);
   writer.u8((from === null ? 0 : AT_POSITION) | filter | (previous ? 0 : WITHOUT_PREVIOUS));
   writer.bytes(start).bytes(end);
   if (from !== null) writePosition(writer, from);
@@ -60,7 +64,14 @@ export function readWatchOptions(reader: ByteReader): WatchOptions {
   const from = (flags & AT_POSITION) === 0 ? null : readPosition(reader);
   const previous = (flags & WITHOUT_PREVIOUS) === 0;
   const only = FILTERS[(flags >> 1) % FILTERS.length];
-  return only === undefined ? { start, end, from, previous } : { start, end, from, previous, only };
+  return {
+    start,
+    end,
+    from,
+    previous,
+    ...(only && { only }),
+    ...((flags & OMITS_VALUES) !== 0 && { omitsValues: true }),
+  };
 }
 
 export function writePosition(writer: ByteWriter, { revision, skip }: HistoryPosition): void {
@@ -74,14 +85,16 @@ export function readPosition(reader: ByteReader): HistoryPosition {
 export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch, withPrevious: boolean): void {
   writePosition(writer, next);
   writer.u32(changes.length);
-  for (const { key, revision, record, previous, deletion } of changes) {
+  for (const { key, revision, record, previous, deletion, omittedBytes } of changes) {
     const shown = withPrevious ? previous : null;
     const isStamped = sendsStamp(writer, deletion);
-    writer.u8((record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (isStamped ? HAS_STAMP : 0));
+    const flags = (record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (isStamped ? HAS_STAMP : 0);
+    writer.u8(omittedBytes ? flags | HAS_OMITTED : flags);
     writer.u53(revision).bytes(key);
     if (record !== null) writeRecord(writer, record);
     if (shown !== null) writeRecord(writer, shown);
     if (isStamped) writeStamp(writer, deletion);
+    if (omittedBytes) writer.u32(omittedBytes);
   }
 }
 
@@ -97,7 +110,8 @@ export function readChanges(reader: ByteReader): ChangeBatch {
     const record = (flags & PUT) === 0 ? null : readRecord(reader);
     const previous = (flags & HAS_PREVIOUS) === 0 ? null : readRecord(reader);
     const deletion = (flags & HAS_STAMP) === 0 ? undefined : readStamp(reader);
-    changes.push({ key, revision, record, previous, deletion });
+    const omittedBytes = (flags & HAS_OMITTED) === 0 ? undefined : reader.u32();
+    changes.push({ key, revision, record, previous, deletion, omittedBytes });
   }
   return { next, changes };
 }

@@ -117,4 +117,6 @@ export interface Change extends KeyVersion {
   readonly previous: KeyRecord | null;
   /** Only a deletion has this. The stamp of a put is in its record. */
   readonly deletion?: Stamp | undefined;
+  /** Set if a watch with `omitsValues` has emptied the values of `record` and `previous`: their total size. */
+  readonly omittedBytes?: number | undefined;
 }

@@ -89,4 +89,22 @@ export interface Waiter {
 export interface WatchRequest extends Omit<WatchQuery, "from"> {
   readonly from: HistoryPosition | null;
   readonly waiter?: Waiter;
+  /** Asks to leave out the values that a read at a past revision can return. Members of 0.1.0 send them anyway. */
+  readonly omitsValues?: true;
+}
+
+/** Empties the values of a batch. Changes up to `compactRevision` keep theirs, as no read returns what they replaced. */
+export function withoutValues({ next, changes }: ChangeBatch, compactRevision: number): ChangeBatch {
+  const value = new Uint8Array();
+  const emptied = (change: Change): Change => {
+    const { record, previous } = change;
+    const omittedBytes = (record?.value.length ?? 0) + (previous?.value.length ?? 0);
+    return {
+      ...change,
+      record: record && { ...record, value },
+      previous: previous && { ...previous, value },
+      omittedBytes,
+    };
+  };
+  return { next, changes: changes.map((change) => (change.revision > compactRevision ? emptied(change) : change)) };
 }

@@ -3,7 +3,8 @@ import type { Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { LiveChanges } from "../../client/watches/live-changes.ts";
 import type { KeyRange } from "../../store/key-range.ts";
-import type { Change } from "../../store/records.ts";
+import { getQuery } from "../../store/queries.ts";
+import type { Change, RangeItem } from "../../store/records.ts";
 import { WriteLog, type Writes } from "./write-log.ts";
 
 /**
@@ -21,7 +22,8 @@ export interface Selection {
 
 /**
  * Lists the writes to a range from revision `first` on. If that revision is compacted, the list starts at the oldest
- * one that remains. The result's `first` is the revision at which it really starts.
+ * one that remains. The result's `first` is the revision at which it really starts. It downloads values only for the
+ * writes that are shown, and starts again if a compaction removes one of them first.
  */
 export async function recentChanges(
   client: RawClient,
@@ -37,6 +39,9 @@ export async function recentChanges(
         for (const change of changes) log.add(change);
         report(`${log.total} revisions`);
       }
+      await log.readOmitted(
+        async (key, at) => ((await client.read(getQuery(key, at), {})).items[0] as RangeItem).value,
+      );
       return { ...log.finish(), first };
     } catch (error) {
       const compacted = error instanceof SynodError ? Number(error.details?.["compactRevision"]) : 0;
@@ -79,7 +84,8 @@ async function* changesBetween(client: RawClient, range: KeyRange, first: number
   if (first > newest || newest === 1) return;
   const silent = new AbortController();
   using timer = setTimeout(() => silent.abort(), SILENCE_MS);
-  const request = { ...range, dataOnly: true, from: { revision: first, skip: 0 }, previous: true } as const;
+  const from = { revision: first, skip: 0 };
+  const request = { ...range, dataOnly: true, from, previous: true, omitsValues: true } as const;
   for await (const parts of new LiveChanges(
     client.calls.watchHost,
     request,

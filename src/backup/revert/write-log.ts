@@ -6,6 +6,8 @@ import { type Change, type KeyRecord, NO_LEASE, type Stamp } from "../../store/r
 
 /** How much of a write is shown: its first keys, until they have this many bytes, and the first lines of each. */
 const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 12 };
+/** `readOmitted` asks for this many bytes at once, and counts `each` for a change. A member refuses far more as busy. */
+const READ_BYTES = { atOnce: 4 * 1024 * 1024, each: 4 * 1024 };
 
 /** One revision, described for people. */
 export interface LoggedWrite {
@@ -24,11 +26,13 @@ export interface Writes {
 type Effect = "deleted" | "changed" | "created";
 
 interface ShownChange {
-  readonly key: string;
+  readonly key: Uint8Array;
   readonly effect: Effect;
   /** The values as byte strings. Null if the key did not exist, or that version is compacted. */
-  readonly before: string | null;
-  readonly after: string | null;
+  before: string | null;
+  after: string | null;
+  /** The size of both values if they are still to be read, or else 0. */
+  readonly omittedBytes: number;
 }
 
 interface Summary extends Stamp {
@@ -59,7 +63,7 @@ export class WriteLog {
   }
 
   /** Records a change. It copies the key and the values that it keeps. */
-  add({ key, revision, record, previous, deletion }: Change): void {
+  add({ key, revision, record, previous, deletion, omittedBytes = 0 }: Change): void {
     if (this.#kept.at(-1)?.revision !== revision) this.#begin(revision, record ?? deletion ?? {});
     const write = this.#kept.at(-1) as Summary;
     const effect = record === null ? "deleted" : record.version === 1 ? "created" : "changed";
@@ -68,8 +72,14 @@ export class WriteLog {
       write.harm += { deleted: 2, changed: 1, created: 0 }[effect];
     if (write.changes.length === SHOWN.keys || write.bytes > SHOWN.bytes) return;
     const valueOf = (version: KeyRecord | null): string | null => version && byteStringOf(version.value);
-    write.changes.push({ key: showBytes(key), effect, before: valueOf(previous), after: valueOf(record) });
-    write.bytes += (previous?.value.length ?? 0) + (record?.value.length ?? 0);
+    write.changes.push({
+      key: Uint8Array.from(key),
+      effect,
+      before: valueOf(previous),
+      after: valueOf(record),
+      omittedBytes,
+    });
+    write.bytes += omittedBytes + (previous?.value.length ?? 0) + (record?.value.length ?? 0);
   }
 
   #begin(revision: number, { timeMs, author }: Stamp): void {
@@ -77,6 +87,22 @@ export class WriteLog {
     const counts = { deleted: 0, changed: 0, created: 0 };
     this.#kept.push({ revision, timeMs, author, counts, changes: [], harm: 0, bytes: 0 });
     this.total += 1;
+  }
+
+  /** Reads the omitted values of the writes that are shown. Call it after the last `add`. */
+  async readOmitted(read: (key: Uint8Array, revision: number) => Promise<Uint8Array>): Promise<void> {
+    const fill = async (change: ShownChange, side: "before" | "after", revision: number): Promise<void> => {
+      if (change[side] !== null) change[side] = byteStringOf(await read(change.key, revision));
+    };
+    let [reads, bytes] = [[] as Promise<void>[], 0];
+    for (const { revision, changes } of selectWrites(this.#kept, this.#limit))
+      for (const change of changes.filter(({ omittedBytes }) => omittedBytes > 0)) {
+        reads.push(fill(change, "before", revision - 1), fill(change, "after", revision));
+        if ((bytes += change.omittedBytes + READ_BYTES.each) < READ_BYTES.atOnce) continue;
+        await Promise.all(reads);
+        [reads, bytes] = [[], 0];
+      }
+    await Promise.all(reads);
   }
 
   finish(): Writes {
@@ -93,7 +119,7 @@ function textOf({ revision, timeMs, author = "unknown", counts, changes }: Summa
   const all = counts.deleted + counts.changed + counts.created;
   const sums = Object.entries(counts).flatMap(([effect, keys]) => (keys === 0 ? [] : `${keys} ${effect}`));
   const body = changes.flatMap((change) => [
-    `${change.effect} ${change.key}`,
+    `${change.effect} ${showBytes(change.key)}`,
     ...linesOf(change).map((line) => `  ${line}`),
   ]);
   const more = count(all - changes.length, "more key");

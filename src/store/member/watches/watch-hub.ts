@@ -1,5 +1,12 @@
 import { bound } from "../../../base/codec/bound.ts";
-import { type HistoryPosition, isBefore, type Watch, type WatchReader, type WatchRequest } from "../../watch-types.ts";
+import {
+  type HistoryPosition,
+  isBefore,
+  type Watch,
+  type WatchReader,
+  type WatchRequest,
+  withoutValues,
+} from "../../watch-types.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { RevisionAges } from "./revision-ages.ts";
 import { type ChangeSource, MOVE_WORK, Scan, Watcher } from "./scan.ts";
@@ -114,7 +121,11 @@ export class WatchHub {
   watch(query: WatchRequest, reader: WatchReader): Watch {
     const from = query.from ?? this.#head();
     if (from.revision < this.#deps.source().compactRevision) throw this.#compacted();
-    const watcher = new Watcher({ ...query, from }, reader);
+    const brief: WatchReader | undefined = query.omitsValues && {
+      take: (batch) => reader.take(withoutValues(batch, this.#deps.source().compactRevision)),
+      ended: (error) => reader.ended(error),
+    };
+    const watcher = new Watcher({ ...query, from }, brief ?? reader);
     const watchers = this.#watchers.add(watcher);
     this.#place(watcher);
     return {
