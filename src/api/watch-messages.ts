@@ -10,8 +10,8 @@ import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-
  *
  *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
  *               flags: 1 begin at the position, not with the next change; 2 puts only; 4 deletes only;
- *               2 and 4 together: leased keys only; 8 without the previous records; 16 omit values, which
- *               members of 0.1.0 ignore
+ *               2 and 4 together: leased keys only; 8 without the previous records; 16 omit large values,
+ *               which members of 0.1.0 ignore
  *     unwatch   op u8, id u32 of the watch
  *
  * The member responds with

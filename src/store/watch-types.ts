@@ -89,16 +89,20 @@ export interface Waiter {
 export interface WatchRequest extends Omit<WatchQuery, "from"> {
   readonly from: HistoryPosition | null;
   readonly waiter?: Waiter;
-  /** Asks to leave out the values that a read at a past revision can return. Members of 0.1.0 send them anyway. */
+  /** Asks to leave out large values that a read at a past revision can return. Members of 0.1.0 send them anyway. */
   readonly omitsValues?: true;
 }
 
-/** Empties the values of a batch. Changes up to `compactRevision` keep theirs, as no read returns what they replaced. */
+/** The values of a change are sent anyway up to this size, because reading them later would cost about as much. */
+const SMALL_VALUES_BYTES = 256;
+
+/** Empties large values. Changes up to `compactRevision` keep theirs, as no read returns what they replaced. */
 export function withoutValues({ next, changes }: ChangeBatch, compactRevision: number): ChangeBatch {
   const value = new Uint8Array();
   const emptied = (change: Change): Change => {
     const { record, previous } = change;
     const omittedBytes = (record?.value.length ?? 0) + (previous?.value.length ?? 0);
+    if (omittedBytes <= SMALL_VALUES_BYTES || change.revision <= compactRevision) return change;
     return {
       ...change,
       record: record && { ...record, value },
@@ -106,5 +110,5 @@ export function withoutValues({ next, changes }: ChangeBatch, compactRevision: n
       omittedBytes,
     };
   };
-  return { next, changes: changes.map((change) => (change.revision > compactRevision ? emptied(change) : change)) };
+  return { next, changes: changes.map(emptied) };
 }

@@ -55,10 +55,18 @@ it("the history stops showing and downloading the keys of a write after 256 KiB"
 
 it("the history reads the values of many writes in few round trips", async () => {
   const { client, url } = await start();
-  await Promise.all(numbers(2_000).map((at) => client.put(keyAt(at), `v${at}`)));
+  await Promise.all(numbers(2_000).map((at) => client.put(keyAt(at), `v${at}\n`.padEnd(300, "x"))));
   const { output, roundTrips } = await measured(url, "history p/ --limit 2000");
   expect(output.match(/\+ v\d+/g)).toHaveLength(2_000);
   expect(roundTrips).toBeLessThan(20);
+});
+
+it("the history gets small values with their versions", async () => {
+  const { client, url } = await start();
+  await Promise.all(numbers(2_000).map((at) => client.put(keyAt(at), `v${at}`)));
+  const { output, bytes } = await measured(url, "history p/ --limit 2000");
+  expect(output.match(/\+ v\d+/g)).toHaveLength(2_000);
+  expect(bytes).toBeLessThan(2_000 * 60);
 });
 
 it.for([
@@ -66,9 +74,9 @@ it.for([
   ["before it reads the values", true],
 ] as const)("the history shows what its oldest write replaced, after a compaction %s", async ([, isLate]) => {
   const { client, url, service } = await start();
-  await client.put("p/a", "first");
-  const { revision } = await client.put("p/a", "second");
-  await client.put("p/a", "third");
+  await client.put("p/a", large("first"));
+  const { revision } = await client.put("p/a", large("second"));
+  await client.put("p/a", large("third"));
   const read = service.read.bind(service);
   if (isLate)
     service.read = (...call) => {
@@ -82,20 +90,21 @@ it.for([
   expect(errors).toContain("Found 2 writes");
 });
 
-it("an import does not download the values between its keys", async () => {
+it.for([300, 3_000])("an import of %i keys downloads at most one page of the values between them", async (count) => {
   const { client, url } = await start();
-  const keys = numbers(300).map(keyAt);
-  await Promise.all(keys.flatMap((key) => [client.put(key, "small"), client.put(`${key}/other`, large(key))]));
+  const keys = numbers(count).map(keyAt);
+  for (const key of keys) await Promise.all([client.put(key, "small"), client.put(`${key}/other`, large(key))]);
   const { output, bytes } = await measured(url, "import", fileOf(keys, "small"));
-  expect(output).toContain("Found 300 with that value already.");
-  expect(bytes).toBeLessThan(300 * 150);
+  expect(output).toContain(`Found ${count} with that value already.`);
+  expect(bytes).toBeLessThan(1_100_000 + count * 150);
 });
 
-it("an import compares adjacent keys in one round trip for each batch", async () => {
+it("an import reads adjacent keys by pages", async () => {
   const { client, url } = await start();
   const keys = numbers(1_280).map(keyAt);
-  await Promise.all(keys.map((key) => client.put(key, "small")));
-  const { output, roundTrips } = await measured(url, "import", fileOf(keys, "small"));
+  await Promise.all([...keys, "p/0000/other"].map((key) => client.put(key, "small")));
+  const { output, bytes, roundTrips } = await measured(url, "import", fileOf(keys, "small"));
   expect(output).toContain("Found 1280 with that value already.");
   expect(roundTrips).toBeLessThanOrEqual(14);
+  expect(bytes).toBeLessThan(1_280 * 50);
 });

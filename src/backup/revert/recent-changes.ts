@@ -22,8 +22,8 @@ export interface Selection {
 
 /**
  * Lists the writes to a range from revision `first` on. If that revision is compacted, the list starts at the oldest
- * one that remains. The result's `first` is the revision at which it really starts. It downloads values only for the
- * writes that are shown, and starts again if a compaction removes one of them first.
+ * one that remains. The result's `first` is the revision at which it really starts. It downloads large values only for
+ * the writes that are shown, and starts again if a compaction removes one of them first.
  */
 export async function recentChanges(
   client: RawClient,

@@ -72,12 +72,9 @@ type Found = Record<"total" | "same" | "overwritten" | "leased" | "withExtras", 
 function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): Promise<Found> {
   return withProgress("comparing", async (report) => {
     const found = { total: 0, same: 0, overwritten: 0, leased: 0, withExtras: 0, skipped: new Skipped() };
-    let records: RangeItem[] = [];
+    const allowance = { bytes: 0 };
     for await (const batch of inBatches(pairs)) {
-      // The reads of a batch take one round trip together. A count can spare them, so try it if the last batch was new.
-      const asked = records.length === 0 && (await isVacant(client, batch)) ? [] : batch;
-      const results = await Promise.all(asked.map(({ key }) => client.read(getQuery(key), {})));
-      records = results.flatMap(({ items }) => items);
+      const records = await recordsOf(client, batch, allowance);
       const lines = await pairsOf(records, ttlsIn(client, "import"));
       const present = new Map(records.map((record, at) => [keyText(record.key), { ...record, ...lines[at] }]));
       for (const { key, value, ttlMs, leased, hasExtras, isDirectory } of batch) {
@@ -104,14 +101,37 @@ function compare(client: RawClient, pairs: AsyncIterable<Wanted>, plan: Plan): P
   });
 }
 
-/** Whether the range that a batch spans is known to have no keys. The client may not be allowed to read all of it. */
-async function isVacant(client: RawClient, batch: readonly Pair[]): Promise<boolean> {
+type Page = { readonly items: readonly RangeItem[]; readonly more: boolean };
+const UNREAD: Page = { items: [], more: true };
+
+/**
+ * The current records of a batch's keys, read as one range. Falls back to reading keys one by one if that range holds
+ * too many other keys, or the client may not read all of it.
+ *
+ * The `allowance` keeps an import from downloading more of other keys than its own size and one page. Each batch adds
+ * its size, and each other key takes its own away.
+ */
+async function recordsOf(
+  client: RawClient,
+  batch: readonly Pair[],
+  allowance: { bytes: number },
+): Promise<RangeItem[]> {
   const keys = batch.map(({ key }) => key).sort(compareKeys);
   const range = { start: keys[0] as Uint8Array, end: keyAfter(keys.at(-1) as Uint8Array) };
-  try {
-    return (await client.read({ type: "range", ...range, revision: 0, limit: 1, only: "count" }, {})).count === 0;
-  } catch (error) {
-    if (!hasCode(error, "SYNOD_ERR_FORBIDDEN")) throw error;
-    return false;
-  }
+  const readPage = (): Promise<Page> =>
+    client.read({ type: "range", ...range, revision: 0, limit: 2 * keys.length }, {}).catch((error: unknown) => {
+      if (!hasCode(error, "SYNOD_ERR_FORBIDDEN")) throw error;
+      return UNREAD;
+    });
+  const { items, more } = allowance.bytes >= 0 ? await readPage() : UNREAD;
+  const rest = more ? keys.filter((key) => compareKeys(key, items.at(-1)?.key ?? Buffer.of()) > 0) : [];
+  const singles = await Promise.all(rest.map((key) => client.read(getQuery(key), {})));
+  const wanted = new Set(keys.map(keyText));
+  const { own = [], other = [] } = Object.groupBy(items, ({ key }) => (wanted.has(keyText(key)) ? "own" : "other"));
+  allowance.bytes += sizeOf(batch) - sizeOf(other);
+  return [...own, ...singles.flatMap((single) => single.items)];
+}
+
+function sizeOf(pairs: readonly Pick<Pair, "key" | "value">[]): number {
+  return pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 }
