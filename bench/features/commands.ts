@@ -21,6 +21,7 @@ const ARCHIVE = `synod backup run archive > log 2>&1 & until grep -qs 'Saved and
   synod kv import keys.jsonl; kill $!; wait $!`;
 const ARCHIVED = `${EXPORT}; ${CLEAR}; ${ARCHIVE}`;
 const NEW_MEMBER = "--name a --data new --address 127.0.0.1:1";
+const RESTORED = `synod backup save saved; synod backup restore saved ${NEW_MEMBER}`;
 
 const MINIMAL = `node ${shellWord(join(import.meta.dirname, "minimal.cjs"))}`;
 
@@ -101,6 +102,14 @@ export const COMMANDS: readonly Feature[] = [
     etcd: { before: "etcdctl snapshot save saved", line: "etcdutl snapshot restore saved --data-dir new" },
   },
   { id: "backup check", ...KEYS, synod: { before: "synod backup save saved", line: "synod backup check saved" } },
+  { id: "recover", ...KEYS, synod: { before: RESTORED, line: "synod recover --data new --yes" } },
+  { id: "fork export", ...KEYS, synod: { before: RESTORED, line: "synod fork export --data new" } },
+  {
+    id: "import",
+    ...KEYS,
+    readsEtcd: true,
+    synod: { before: "etcdctl snapshot save saved", line: `synod import --from-etcd saved ${NEW_MEMBER}` },
+  },
   { id: "kv import, archived", ...KEYS, synod: { before: `${EXPORT}; ${CLEAR}`, line: ARCHIVE } },
   {
     id: "backup restore, archive",

@@ -25,6 +25,8 @@ export interface Feature {
   readonly item?: string;
   /** The content of the store at the start, in the number that the size says. By default it is empty. */
   readonly given?: "keys" | "locks";
+  /** Runs `synod` beside the etcd cluster, which then has that content, because the command takes its data from etcd. */
+  readonly readsEtcd?: true;
   readonly synod: Program | Commands;
   /** The same through etcd's counterpart of the interface. */
   readonly etcd?: Program | Commands;

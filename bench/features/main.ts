@@ -67,7 +67,10 @@ await inTemporaryDirectory(async (directory) => {
     await Promise.all([synod.start(), etcd.start()]);
     const [rows, remarks]: [string[][], string[]] = [[], []];
     for (const feature of features) {
-      const [own, others] = [await pairOf(feature, synod), feature.etcd && (await pairOf(feature, etcd))];
+      const own = await (feature.readsEtcd
+        ? pairOf({ ...feature, etcd: feature.synod }, etcd)
+        : pairOf(feature, synod));
+      const others = feature.etcd && (await pairOf(feature, etcd));
       const added = [
         rowOf(feature.id, feature, own, others),
         ...(others ? [rowOf("… with etcd", feature, others)] : []),

@@ -151,7 +151,7 @@ export class Calls {
     this.#backgroundClock = options.clock ?? backgroundClock;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS;
     this.#maxOutstanding = options.maxOutstanding ?? DEFAULT_OUTSTANDING;
-    this.events.on("disconnected", () => this.#troubled());
+    this.events.on("disconnected", () => this.noteTrouble());
     this.watchHost = this.#watchHost();
     this.#connector = new Connector(endpoints.map(endpointUrl), this.#backgroundClock, {
       events: this.events,
@@ -273,7 +273,8 @@ export class Calls {
         signal &&
         onAbort(signal, () => {
           // An abort with a `SynodError` is no sign of trouble: it comes from the client, as when it releases a lock.
-          if (!(signal.reason instanceof SynodError) && this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
+          if (!(signal.reason instanceof SynodError) && this.clock.nowMs() - startMs >= UNANSWERED_MS)
+            this.noteTrouble();
           operation.abort(signal.reason, "The call was aborted.");
           this.#pumpLater();
         });
@@ -294,7 +295,7 @@ export class Calls {
     else operation.waitIn(operation.isRepeatable ? this.#waiting : this.#unnumbered);
   }
 
-  #troubled(): void {
+  noteTrouble(): void {
     this.troubleMs = this.clock.nowMs();
   }
 
@@ -351,7 +352,7 @@ export class Calls {
   }
 
   #timedOut(operation: Operation, timeoutMs: number): void {
-    if (timeoutMs >= UNANSWERED_MS) this.#troubled();
+    if (timeoutMs >= UNANSWERED_MS) this.noteTrouble();
     const connection = this.#connector.current;
     const failure = connection === null || operation.failures === 0 ? this.explainDelay() : "";
     if (connection !== null && operation.isUntried && !this.#openingSession)
@@ -468,7 +469,7 @@ export class Calls {
 
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
     operation.attemptFailed(error);
-    if (TROUBLE.has(error.code)) this.#troubled();
+    if (TROUBLE.has(error.code)) this.noteTrouble();
     this.#memberFailed(connection, error);
     if (error.code === "SYNOD_ERR_SESSION_EXPIRED" && operation.session === this.#session) this.#session = null;
     if (operation.settled) return;

@@ -1,4 +1,4 @@
-import { createHash, randomUUID } from "node:crypto";
+import { createHash } from "node:crypto";
 import { createReadStream, existsSync, readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
@@ -8,8 +8,9 @@ import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
 import { decodeText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { nameClaimed, nameTaken } from "./backup-directory.ts";
-import { type BackupStore, isMissing, type Listing } from "./backup-store.ts";
+import { nameTaken } from "./backup-directory.ts";
+import type { BackupStore, Listing } from "./backup-store.ts";
+import { uploadIfAbsent } from "./bucket-claims.ts";
 import {
   type Attempt,
   BUCKET_LIMITS,
@@ -17,7 +18,6 @@ import {
   isNotImplemented,
   regionOf,
   statusOf,
-  wasRefused,
   withRetries,
 } from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
@@ -98,7 +98,7 @@ export class BackupBucket implements BackupStore {
       throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
     const upload = (needsCondition: boolean): Promise<boolean> =>
       this.#upload(name, () => createReadStream(staged), sent, needsCondition);
-    const created = await (nameHasDigest ? upload(false) : this.#uploadIfAbsent(name, upload));
+    const created = await (nameHasDigest ? upload(false) : uploadIfAbsent(this, name, upload));
     // Compare the stored bytes even if the object already existed: after a lost response, the retry finds our own
     // upload, and only its bytes distinguish it from somebody else's.
     const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
@@ -114,57 +114,12 @@ export class BackupBucket implements BackupStore {
     );
   }
 
-  /**
-   * Calls `upload` so that it cannot replace an object. Returns false if the object exists.
-   *
-   * Some stores, such as Google Cloud Storage, ignore `If-None-Match`. So a save first stores an empty object, its
-   * claim, twice. If the store refuses the second upload, the header protects the backup too. Otherwise the claim does:
-   * each save lists the claims after storing its own, so at least one of two saves sees the other, and gives up.
-   */
-  async #uploadIfAbsent(name: string, upload: (needsCondition: boolean) => Promise<boolean>): Promise<boolean> {
-    const claims = `${name}.claim-`;
-    const claim = claims + randomUUID();
-    const release = (): Promise<void> => this.remove(claim).catch(() => {});
-    const releaseAndFail = async (cause: unknown): Promise<never> => {
-      await release();
-      throw cause;
-    };
-    await this.put(claim, new Uint8Array()).catch(releaseAndFail);
-    const hasCondition = !(await this.#uploadBytes(claim, new Uint8Array()).catch(() => true));
-    if (hasCondition) return release().then(() => upload(true));
-    const isFree = await this.#isFree(name, claims, claim).catch(releaseAndFail);
-    // An upload that failed without a refusal leaves its claim behind, because the store may still complete it.
-    const created =
-      isFree &&
-      (await upload(false).catch((error: unknown) =>
-        wasRefused(error) ? releaseAndFail(error) : Promise.reject(error),
-      ));
-    await release();
-    return created;
-  }
-
-  /** Whether no object has the name. Throws unless `own` is the only object whose name begins with `claims`. */
-  async #isFree(name: string, claims: string, own: string): Promise<boolean> {
-    const listing = await this.list(claims);
-    // Look for the object after the listing, because another save releases its claim once its upload is complete.
-    const exists = await this.read(name, () => Promise.resolve(true)).catch((error: unknown) =>
-      isMissing(error) ? false : Promise.reject(error),
-    );
-    if (exists) return false;
-    const rival = [...listing.keys()].find((each) => each !== own);
-    if (rival !== undefined) throw nameClaimed(this.locate(name), this.locate(rival));
-    if (listing.has(own)) return true;
-    throw new SynodError(
-      "SYNOD_ERR_BUCKET",
-      `The store neither honors If-None-Match nor lists new objects at once, so ${this.locate(name)} could replace another backup. Nothing was changed. Use \`synod backup run\`, or another store.`,
-    );
-  }
-
   async put(name: string, bytes: Uint8Array): Promise<void> {
-    await this.#uploadBytes(name, bytes);
+    await this.tryPut(name, bytes);
   }
 
-  async #uploadBytes(name: string, bytes: Uint8Array): Promise<boolean> {
+  /** Like `put`, but returns false if the store answers that the object exists. */
+  async tryPut(name: string, bytes: Uint8Array): Promise<boolean> {
     const parts = Array.from({ length: Math.ceil(bytes.length / PART_BYTES) }, (_, at) =>
       bytes.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
     );

@@ -119,7 +119,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     const check = lock.check({ timeoutMs: RECENT_MS, signal: over.signal }).then(() => over.abort());
     for (let step = 0; step < PROBE.steps && !over.signal.aborted; step++)
       await atMost(calls.clock, PROBE.stepMs, check);
-    if (!over.signal.aborted) calls.troubleMs = calls.clock.nowMs();
+    if (!over.signal.aborted) calls.noteTrouble();
     over.abort();
     over.end();
   }
