@@ -59,9 +59,9 @@ COPY LICENSE ./
 COPY bin ./bin
 COPY --from=compiled /opt/synod/dist ./dist
 # The help loads the code of all commands, which fills the compile cache. A portable one serves every user id.
+RUN NODE_COMPILE_CACHE=.cache NODE_COMPILE_CACHE_PORTABLE=1 node dist/main.js --help > /dev/null
 # COPY keeps the modes of the clone. Under a umask such as 027, only root could read its files.
-RUN NODE_COMPILE_CACHE=.cache NODE_COMPILE_CACHE_PORTABLE=1 node dist/main.js --help > /dev/null \
-  && chmod -R u=rwX,go=rX . && chmod 755 bin/*
+RUN chmod -R u=rwX,go=rX . && chmod 755 bin/*
 
 FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \

@@ -6,8 +6,13 @@ import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signa
 /** Besides a member, these commands collect garbage or lock a data directory, so they need `NODE_FLAGS`. */
 const NEEDS_FLAGS = /^(backup|import|recover|fork|dev|kv revert) /;
 
-/** The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. */
-function commandWords(args: readonly string[]): string[] {
+/**
+ * The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. They end at a
+ * request for help, which is about the words before it.
+ */
+function commandWords(all: readonly string[]): string[] {
+  const helpAt = all.findIndex((word) => word === "-h" || word === "--help");
+  const args = helpAt === -1 ? all : all.slice(0, helpAt);
   return args.filter((word, at) => !word.startsWith("-") && !/^(--[^=]+|-\w)$/.test(args[at - 1] ?? ""));
 }
 

@@ -32,9 +32,11 @@ export function isClusterId(text: string): boolean {
   return ID_PATTERN.test(text);
 }
 
-/** Sorts members by name, with `n2` before `n10`. `Intl.Collator` would take a tenth of the time of `synod status`. */
+/** Sorts members by name, with `n2` before `n10`. Loading `Intl.Collator` would slow down `synod status`. */
 export function compareMemberNames(left: string, right: string): number {
-  const [a = "", b = ""] = [left, right].map((name) => name.replace(/\d+/g, (digits) => digits.padStart(255, "0")));
+  const [a = "", b = ""] = [left, right].map((name) =>
+    name.toLowerCase().replace(/\d+/g, (digits) => digits.padStart(255, "0")),
+  );
   return Number(a > b) - Number(a < b);
 }
 

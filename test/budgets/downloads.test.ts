@@ -1,6 +1,9 @@
 // The bytes that `kv history` and `kv import` exchange with a member must not grow with values that they do not need.
 import { expect, it } from "vitest";
 import { countTraffic } from "../../bench/features/traffic.ts";
+import { rangeOf } from "../../src/api/bytes.ts";
+import { recentChanges } from "../../src/backup/revert/recent-changes.ts";
+import { connectRaw } from "../../src/cli/connect.ts";
 import { kv } from "../cli/run-synod.ts";
 import { start } from "../client/start.ts";
 
@@ -88,6 +91,21 @@ it.for([
   const { output, errors } = await measured(url, "history p/ --limit 2");
   expect(output.match(/[-+] \w+/g)).toEqual(["- second", "+ third", "- first", "+ second"]);
   expect(errors).toContain("Found 2 writes");
+});
+
+it("the history starts again if the compaction reaches its first revision before it reads the values", async () => {
+  const { client, url, service } = await start();
+  await client.put("p/a", large("first"));
+  const { revision } = await client.put("p/a", large("second"));
+  const read = service.read.bind(service);
+  service.read = (...call) => {
+    if (call[0].type === "range" && call[0].revision > 0 && service.state.compactRevision < revision)
+      service.execute({ type: "compact", revision, retry: { kind: "none" } });
+    read(...call);
+  };
+  await using raw = connectRaw(url);
+  const { shown } = await recentChanges(raw, { range: rangeOf("p/"), limit: 1, sinceMs: 0 }, revision, () => {});
+  expect(shown[0]?.text.match(/[-+] \w+/g)).toEqual(["- first", "+ second"]);
 });
 
 it.for([300, 3_000])("an import of %i keys downloads at most one page of the values between them", async (count) => {

@@ -110,9 +110,9 @@ it.for(["kv get k", "status", "lock job -- true", "--endpoint 127.0.0.1:1 locks"
 );
 
 it.for([
-  ["kv get", 12],
-  ["status", 21],
-  ["lock", 39],
+  ["kv get", 14],
+  ["status", 23],
+  ["lock", 41],
 ] as const)("synod %s opens at most %i files", async ([words, most]) => {
   const preload = join(scratch.directory(), "report.cjs");
   writeFileSync(preload, "process.on('exit', () => console.log(Object.keys(require.cache).length))");
@@ -121,6 +121,26 @@ it.for([
   expect(await program.ended).toBe(0);
   expect(Number(program.output.trimEnd().split("\n").at(-1))).toBeLessThanOrEqual(most);
 });
+
+it.for(["kv -h get put", "kv --help x get"])("synod %s lists all commands of its group", async (line) => {
+  const [whole, given] = [line.replace(/(-h|--help) .*/, "$1"), line].map(
+    (words) => new Program([process.execPath, join(ROOT, "dist/main.js"), ...words.split(" ")]),
+  ) as [Program, Program];
+  expect([await whole.ended, await given.ended]).toEqual([0, 0]);
+  expect(given.output).toBe(whole.output);
+});
+
+it.for(["index.js", "simulate.js"])(
+  "%s needs no file of the package, so an application can bundle it",
+  async (name) => {
+    const report = `require("./dist/${name}"); console.log(Object.keys(require.cache).join("\\n"))`;
+    const program = new Program([process.execPath, "--eval", report], {}, ROOT);
+    expect(await program.ended).toBe(0);
+    const files = program.output.trimEnd().split("\n");
+    expect(files).toContain(join(ROOT, "dist", name));
+    expect(files.filter((file) => readFileSync(file, "utf8").includes("__dirname"))).toEqual([]);
+  },
+);
 
 it("no library loads the command line, or changes how an application's stack traces look", async () => {
   const entries = Object.values(synod.exports).filter((entry) => typeof entry !== "string");

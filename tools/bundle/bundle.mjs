@@ -23,8 +23,11 @@ const LEFT_OUT = [
 /** No library starts the programs in these directories. */
 const ONLY_FOR_COMMANDS = [join("backup", "archiver"), join("cli", "child-command")];
 
-/** These threads start often, and need little. */
+/** Applications bundle these libraries, so they must load no code that looks for the files of this package. */
+const BUNDLED_BY_USERS = ["index.ts", "replica/simulate/index.ts"];
+/** These threads start often, so they must not load the large chunks of the command line. */
 const THREADS = ["cli/child-command/command-thread-main.ts", "engine/storage/disk/disk-thread-main.ts"];
+const pathsOf = (files) => files.map((file) => join(SRC, file));
 
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own directory. */
 function findPrograms(leftOut) {
@@ -65,7 +68,6 @@ function onlyLines({ version, sources, mappings }) {
 export async function bundle(entries, commands = {}) {
   const libraries = entries.map((entry) => [basename(entry.default, ".js"), join(ROOT, entry["synod-source"])]);
   const programs = { ...commands, ...findPrograms(Object.keys(commands).length > 0 ? [] : ONLY_FOR_COMMANDS) };
-  const threads = THREADS.map((file) => join(SRC, file));
   const contained = new Set();
   const { output } = await build({
     cwd: SRC,
@@ -81,7 +83,15 @@ export async function bundle(entries, commands = {}) {
       dir: join(ROOT, "dist"),
       format: "cjs",
       strict: true,
-      codeSplitting: { groups: [startChunks(join(SRC, "cli/main.ts"), [libraries.map(([, path]) => path), threads])] },
+      codeSplitting: {
+        groups: [
+          startChunks(join(SRC, "cli/main.ts"), [
+            pathsOf(BUNDLED_BY_USERS),
+            libraries.map(([, path]) => path),
+            pathsOf(THREADS),
+          ]),
+        ],
+      },
       // A process that runs during a build keeps finding the chunks of its own build.
       chunkFileNames: "[name]-[hash].js",
       sourcemap: true,

@@ -3,7 +3,8 @@
  * bundler makes dozens of small ones, and Node.js takes longer to find and open such a file than to run it.
  *
  * `main` is the file of the command line. Each of `others` is a list of files that must not load the rest of the
- * command line, so the modules that they share with it get chunks of their own.
+ * command line, so the modules that they share with it get chunks of their own. A chunk's name has one digit for `main`
+ * and one for each list, which is 1 if that imports it.
  */
 export function startChunks(main, others) {
   let graphs;
@@ -22,7 +23,7 @@ export function startChunks(main, others) {
   return { name, debugName: "start", includeDependenciesRecursively: false };
 }
 
-/** The modules that `files` import, also through other modules. */
+/** The modules that `files` import, also through other modules, without `files` themselves. */
 function allImports(files, importsOf) {
   const ids = new Set(files.flatMap((file) => importsOf(file) ?? []));
   // A loop over a Set also visits what it adds.

@@ -6,7 +6,10 @@ import { type Change, type KeyRecord, NO_LEASE, type Stamp } from "../../store/r
 
 /** How much of a write is shown: its first keys, until they have this many bytes, and the first lines of each. */
 const SHOWN = { keys: 5, bytes: 256 * 1024, lines: 12 };
-/** `readOmitted` asks for this many bytes at once, and counts `each` for a change. A member refuses far more as busy. */
+/**
+ * `readOmitted` requests about `atOnce` bytes at a time, and adds `each` for every change, to limit the number of
+ * requests too. With far more, the member would answer `SYNOD_ERR_BUSY`.
+ */
 const READ_BYTES = { atOnce: 4 * 1024 * 1024, each: 4 * 1024 };
 
 /** One revision, described for people. */

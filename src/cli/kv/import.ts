@@ -109,7 +109,7 @@ const UNREAD: Page = { items: [], more: true };
  * too many other keys, or the client may not read all of it.
  *
  * The `allowance` keeps an import from downloading more of other keys than its own size and one page. Each batch adds
- * its size, and each other key takes its own away.
+ * its size to it, and the other keys in a page subtract theirs. While it is negative, keys are read one by one.
  */
 async function recordsOf(
   client: RawClient,
