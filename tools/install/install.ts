@@ -59,7 +59,9 @@ async function compile(spec: string, tags: string | undefined, output: string): 
     await run("go", ["mod", "init", "tools"], { cwd });
     await run("go", ["get", spec], { cwd });
     const flags = ["-trimpath", "-ldflags=-s -w", `-tags=${tags ?? ""}`];
-    await run("go", ["build", ...flags, "-o", output, spec.replace(/@.*/, "")], { cwd });
+    // Link statically, because the tests put Prometheus into an image that has no C library.
+    const env = { ...process.env, CGO_ENABLED: "0" };
+    await run("go", ["build", ...flags, "-o", output, spec.replace(/@.*/, "")], { cwd, env });
   });
 }
 
