@@ -42,14 +42,16 @@ run_timers() {
  * to end the watchdog once the job has ended. SIGTERM waits half a second for the search, with the group stopped.
  * SIGKILL takes several rounds, because a process can start another between a search and the signal.
  *
- * synod can die after it has started the command, and before it has named the job. On Linux, `search` then finds the
- * command by the lock's key in its environment. $id is the random part of that key.
+ * synod can die after it has started the command, and before it has named the job. On Linux, `find_command` then finds
+ * it by the lock's key in its environment. $id is the random part of that key.
  */
 const SIGNAL_JOB = `
+find_command() {
+  [ -z "$isNamed$command$runId" ] || return
+  command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)) sessions=$command
+}
 search() {
-  if [ -z "$isNamed$command$runId" ]; then
-    command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)) sessions=$command
-  fi
+  find_command
   found=$(find_processes) && [ -n "$found" ] || return
   pids=\${found%%:*} sessions=\${found##*:} all=\${found#*:}; all=\${all%:*}
 }
@@ -59,6 +61,7 @@ signal_job() {
     case $event in
       job) isNamed=yes command=$value pids=$newPids sessions=$newSessions ownGroup=$rest ;;
       terminate)
+        find_command
         signal_group STOP
         (sleep 0.5; terminate_group) & fallback=$!
         search && kill -s TERM $pids

@@ -2,10 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { describe, it } from "vitest";
+import { afterAll, describe, it } from "vitest";
 import { readProc } from "../../../src/cli/child-command/process-stat.ts";
 import { signalProcess } from "../../../src/cli/child-command/signals.ts";
-import { Program } from "../../harness/program.ts";
+import { Program, Scratch } from "../../harness/program.ts";
+import { writeStandIns } from "../../support/stand-ins.ts";
 
 const SOURCES = join(import.meta.dirname, "../../../src/cli/child-command");
 
@@ -18,7 +19,14 @@ const STEPS = [
   ["the second timer", "watchdog.extend(600_000)"],
 ] as const;
 
-describe.runIf(process.platform === "linux").concurrent.for(["no run id", "a run id"])("with %s", (kind) => {
+const scratch = new Scratch();
+afterAll(() => scratch.clean());
+/** Makes each search outlast the half second after which the watchdog signals the command's group without it. */
+const SLOW_AWK = writeStandIns(scratch.directory(), { awk: 'sleep 1; PATH=/usr/bin:/bin exec awk "$@"' });
+
+const KINDS = ["no run id", "a run id", "no run id and a slow search"];
+
+describe.runIf(process.platform === "linux").concurrent.for(KINDS)("with %s", (kind) => {
   it.for(STEPS)("no process stays if synod is killed after %s", async (step, { expect, onTestFinished }) => {
     const id = randomUUID();
     const script = [
@@ -29,7 +37,7 @@ describe.runIf(process.platform === "linux").concurrent.for(["no run id", "a run
       "process.kill(process.pid, 'SIGKILL')",
     ].join(";\n");
     // PATH is the only variable that the watchdog gets.
-    const env = { PATH: `${process.env["PATH"]}:/${id}` };
+    const env = { PATH: `${kind.includes("slow") ? `${SLOW_AWK}:` : ""}${process.env["PATH"]}:/${id}` };
     const left = (): string[] => readdirSync("/proc").filter((pid) => readProc(pid, "environ").includes(`:/${id}`));
     onTestFinished(() => left().forEach((pid) => signalProcess(Number(pid), "SIGKILL")));
     const synod = new Program([process.execPath, "--input-type=module", "--eval", script], env);
