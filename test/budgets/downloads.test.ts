@@ -21,6 +21,16 @@ async function measured(url: string, line: string, input?: string): Promise<Meas
   return { output: String(output), errors, bytes: traffic.bytes, roundTrips: traffic.roundTrips };
 }
 
+/** Compacts to `revision` just before the first read of an old revision. */
+function compactBeforeOldReads(service: Awaited<ReturnType<typeof start>>["service"], revision: number): void {
+  const read = service.read.bind(service);
+  service.read = (...call) => {
+    if (call[0].type === "range" && call[0].revision > 0 && service.state.compactRevision < revision)
+      service.execute({ type: "compact", revision, retry: { kind: "none" } });
+    read(...call);
+  };
+}
+
 const numbers = (length: number): number[] => Array.from({ length }, (_, at) => at);
 const keyAt = (at: number): string => `p/${String(at).padStart(4, "0")}`;
 /** A value of 10 kB whose first line is `name`. */
@@ -80,13 +90,7 @@ it.for([
   await client.put("p/a", large("first"));
   const { revision } = await client.put("p/a", large("second"));
   await client.put("p/a", large("third"));
-  const read = service.read.bind(service);
-  if (isLate)
-    service.read = (...call) => {
-      if (call[0].type === "range" && call[0].revision > 0 && service.state.compactRevision < revision)
-        service.execute({ type: "compact", revision, retry: { kind: "none" } });
-      read(...call);
-    };
+  if (isLate) compactBeforeOldReads(service, revision);
   else await client.compact(revision);
   const { output, errors } = await measured(url, "history p/ --limit 2");
   expect(output.match(/[-+] \w+/g)).toEqual(["- second", "+ third", "- first", "+ second"]);
@@ -97,12 +101,7 @@ it("the history starts again if the compaction reaches its first revision before
   const { client, url, service } = await start();
   await client.put("p/a", large("first"));
   const { revision } = await client.put("p/a", large("second"));
-  const read = service.read.bind(service);
-  service.read = (...call) => {
-    if (call[0].type === "range" && call[0].revision > 0 && service.state.compactRevision < revision)
-      service.execute({ type: "compact", revision, retry: { kind: "none" } });
-    read(...call);
-  };
+  compactBeforeOldReads(service, revision);
   await using raw = connectRaw(url);
   const { shown } = await recentChanges(raw, { range: rangeOf("p/"), limit: 1, sinceMs: 0 }, revision, () => {});
   expect(shown[0]?.text.match(/[-+] \w+/g)).toEqual(["- first", "+ second"]);

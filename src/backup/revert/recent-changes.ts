@@ -32,7 +32,7 @@ export async function recentChanges(
   report: Report,
 ): Promise<Writes & { readonly first: number }> {
   const { revision: newest } = await client.read({ ...range, type: "range", revision: 0, limit: 1, only: "count" }, {});
-  for (let known = 0; ;) {
+  for (let lastCompaction = 0; ;) {
     const log = new WriteLog(limit);
     try {
       for await (const changes of changesBetween(client, range, first, newest)) {
@@ -46,8 +46,8 @@ export async function recentChanges(
     } catch (error) {
       const compacted = error instanceof SynodError ? Number(error.details?.["compactRevision"]) : 0;
       // A compaction to `first` itself is a reason too: it removes the values that this revision has replaced.
-      if (!(compacted >= first && compacted > known)) throw error;
-      first = known = compacted;
+      if (!(compacted >= first && compacted > lastCompaction)) throw error;
+      first = lastCompaction = compacted;
     }
   }
 }

@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 // Unicode's classes are spelled out, because a regular expression with `\p` slows down the start of each command.
 /** The class Cc. */
 const CC = String.raw`\0-\x1f\x7f-\x9f`;
+const HAS_CC = new RegExp(`[${CC}]`);
 /** The classes Cc, Zl, Zp and Bidi_Control. */
 const CONTROL = new RegExp(String.raw`[${CC}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]`, "g");
 
@@ -20,7 +21,7 @@ export function printable(text: string): string {
 }
 
 export function hasControlCharacter(text: string): boolean {
-  return new RegExp(`[${CC}]`).test(text);
+  return HAS_CC.test(text);
 }
 
 /** JSON on one line. `JSON.stringify` alone escapes only the control characters below the space. */

@@ -2,6 +2,7 @@ import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { EventEmitter } from "node:events";
 import { MEMBER_PORT } from "../../base/defaults.ts";
 import { pause } from "../../base/time/clock.ts";
+import { compareMemberNames } from "../../paxos/ids.ts";
 import { KubeClient } from "../kube/client.ts";
 import { isOutcome } from "../kube/kube-error.ts";
 import { PodTunnel } from "../kube/pod-tunnel.ts";
@@ -112,7 +113,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     const { items } = await this.client.list<V1Pod>(place, { labelSelector: selectorText(this.cluster) });
     const members = new Map<string, Member>();
     for (const pod of items) members.set(pod.metadata?.name ?? "", await this.#memberOf(pod));
-    this.#members = new Map([...members].toSorted(([a], [b]) => a.localeCompare(b, "en", { numeric: true })));
+    this.#members = new Map([...members].toSorted(([a], [b]) => compareMemberNames(a, b)));
     this.emit("change");
     return items;
   }
