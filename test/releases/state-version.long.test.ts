@@ -120,3 +120,16 @@ it("0.1.0 is updated under load with a way back, and a point before and after ca
   );
   await expect(refusal).rejects.toThrow(/SYNOD_ERR_VERSION.*state version 2/);
 });
+
+it("kv history shows large values from members of 0.1.0, which ignore its request to omit them", async () => {
+  const cluster = await MixedCluster.create({ tls: false });
+  await cluster.start(previous);
+  const client = cluster.client(previous);
+  for (const name of ["first", "second"]) await client.put("large", `${name}\n`.padEnd(10_000, "x"));
+  const history = await cluster.run(THIS_BUILD, "kv", "history", "large");
+  expect(history.match(/^ *[-+] (first|second)$/gm)?.map((line) => line.trim())).toEqual([
+    "- first",
+    "+ second",
+    "+ first",
+  ]);
+});
