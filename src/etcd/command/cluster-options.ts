@@ -16,8 +16,8 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
   const peerUrls = ownPeerUrls(given, given.text("name") ?? "default");
   // As in etcd, a member with data ignores `--initial-cluster`, which may be years old.
   const hasCluster = belongsToCluster(data);
-  const members = hasCluster ? new Map([[name, peerUrls]]) : initialCluster(given, name);
   const existing = hasCluster || given.text("initial-cluster-state") === "existing";
+  const members = hasCluster ? new Map([[name, peerUrls]]) : initialCluster(given, name, existing);
   // Drop nameless entries, which `etcdctl member add` prints for other unstarted members.
   if (existing) members.delete("");
   // With learners, `--initial-cluster` can exceed `MAX_MEMBERS`. Truncate it: a joining member needs only some peers.
@@ -42,12 +42,13 @@ export function belongsToCluster(data: string): boolean {
 }
 
 /** The peer URLs in `--initial-cluster`, by member name. A name that appears more than once has several URLs. */
-function initialCluster(given: Given, name: string): Map<string, string[]> {
+function initialCluster(given: Given, name: string, joins: boolean): Map<string, string[]> {
   const members = listedMembers(given);
   const advertised = ownPeerUrls(given, name);
   const listed = members.get(name) ?? advertised;
   // Several URLs under one name are more often several members with the same --name. Each would start its own cluster.
-  if (listed.length > (given.list("initial-advertise-peer-urls")?.length ?? 1))
+  // A member that joins starts none, and etcd lets it list URLs that it does not advertise.
+  if (!joins && listed.length > (given.list("initial-advertise-peer-urls")?.length ?? 1))
     throw badRequest(
       `--initial-cluster has the name ${name} at ${listed.join()}. Give each member its own --name. If all these URLs lead to this member, list them in --initial-advertise-peer-urls.`,
     );

@@ -63,6 +63,8 @@ describe("the table", () => {
   });
 });
 
+const TWO_URLS = "--name a --initial-cluster a=http://a:80,b=http://[::1]:2,a=http://c:3,";
+
 test.for<[string, Partial<NodeOptions>]>([
   ["", { data: "default.etcd", retention: { ms: Infinity }, etcdProgressMs: 600_000, warnings: [] }],
   ["-name a --pre-vote -name=b", { name: "b", data: "b.etcd", peers: "b=localhost:2380" }],
@@ -73,7 +75,8 @@ test.for<[string, Partial<NodeOptions>]>([
   ["--auto-compaction-retention 2", { retention: { ms: 7_200_000 } }],
   ["--auto-compaction-retention 2 --auto-compaction-mode revision", { retention: { revisions: 2 } }],
   ["--auto-compaction-retention 0 --auto-compaction-mode revision", { retention: { ms: Infinity } }],
-  ["--name a --initial-cluster a=http://a:80,b=http://[::1]:2,a=http://c:3,", { peers: "a=a:80,b=[::1]:2" }],
+  [`${TWO_URLS} --initial-advertise-peer-urls http://a:80,http://c:3`, { peers: "a=a:80,b=[::1]:2" }],
+  [`${TWO_URLS} --initial-cluster-state existing`, { peers: "a=a:80,b=[::1]:2" }],
   ["ETCD_PORT=tcp://a:1 ETCD_TLS_SERVICE_HOST=a ETCD_PORT_2379_TCP_ADDR=a ETCD_VERSION=v3", { warnings: [] }],
   ["--initial-cluster default=http://a:1 --initial-advertise-peer-urls http://a:1", { warnings: [] }],
   [
@@ -98,6 +101,7 @@ test.for([
   ["--watch-progress-notify-interval 5", "must be a time"],
   ["--auto-compaction-retention 1d", "must be a number or a time"],
   ["--initial-cluster default=localhost:2380", "needs URLs"],
+  [TWO_URLS, "Give each member its own --name"],
   ["--listen-peer-urls unix://a:1,http://a:1", "Unix sockets, or none"],
   ["--initial-cluster default=unix://a:1", "Unix sockets, or none"],
   ["--listen-peer-urls unix://a:1 --peer-auto-tls", "must use unixs"],
@@ -111,10 +115,12 @@ test.for([
   expect(() => read(line)).toThrow(message);
 });
 
-test.for(["root-password", "root-password-file"])("%s in the file is neither skipped nor rewritten", (key) => {
+test.for(["root-password", "root-password-file"] as const)("%s in the file is neither skipped nor rewritten", (key) => {
   expect(() => read(file(`${key}: ""`))).toThrow("is empty");
-  for (const value of ["", "1.10", "0x10", "True", "[a, b]"])
+  for (const value of ["", "null", "[a, b]"])
     expect(() => read(file(`${key}: ${value}`)), value).toThrow("must be a text in quotes");
+  for (const value of ["1.10", "0x10", "True"])
+    expect(readOptions([file(`${key}: ${value}`)], {}).text(key)).toBe(value);
 });
 
 test("an error does not quote the second half of a password", () => {
