@@ -14,6 +14,8 @@ export interface ObservedPod {
   readonly node: string | null;
   /** Whether the member's container is running. */
   readonly running: boolean;
+  /** When the running container started, in milliseconds since 1970 by its node's clock. 0 if none runs. */
+  readonly startedMs: number;
   /** The readiness probe succeeds: the member is live, votes, and can serve a linearizable read. */
   readonly ready: boolean;
   readonly terminating: boolean;

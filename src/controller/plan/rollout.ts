@@ -35,14 +35,17 @@ export function planRollout(clusterState: ClusterState): Step | null {
 
 /**
  * Replaces an unready member if the others keep a majority without it. If the cluster is too small for that, all voters
- * must be alive instead. Without any majority, waits for two minutes first.
+ * must be alive instead. Without any majority, waits for two minutes first, also after the start of each member, which
+ * may be about to restore the majority.
  */
 function replaceUnready(clusterState: ClusterState, unready: readonly ObservedPod[]): Step {
   const { stable } = clusterState;
   const waiting = wait(`Waiting for ${nameList(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
     const [pod] = leaderLast(clusterState, unready);
-    return pod !== undefined && quorumLostMs(clusterState, ["False"]) >= HOPELESS_MS ? replace(pod) : waiting;
+    const { pods, nowMs } = clusterState.observed;
+    const stuckMs = Math.min(quorumLostMs(clusterState, ["False"]), ...pods.map(({ startedMs }) => nowMs - startedMs));
+    return pod !== undefined && stuckMs >= HOPELESS_MS ? replace(pod) : waiting;
   }
   const voters = votersOf(stable);
   const [pod] = leaderLast(clusterState, unready).filter((candidate) => {

@@ -156,7 +156,8 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
   const ordinal = ordinalOf(cluster, metadata?.name ?? "");
   if (ordinal === null || metadata?.uid === undefined) return [];
   const terminating = metadata.deletionTimestamp !== undefined;
-  const running = memberStatus(status)?.state?.running !== undefined;
+  const started = memberStatus(status)?.state?.running;
+  const running = started !== undefined;
   return [
     {
       ordinal,
@@ -165,6 +166,7 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
       ip: status?.podIP ?? null,
       node: spec?.nodeName ?? null,
       running,
+      startedMs: new Date(started?.startedAt ?? 0).getTime(),
       terminating,
       ready:
         !terminating &&

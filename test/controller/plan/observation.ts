@@ -62,6 +62,7 @@ export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): Observ
     restarts: 0,
     explanation: null,
     unscheduledForVolume: false,
+    startedMs: 0,
     createdMs: NOW_MS - HOUR_MS,
     ...changes,
   };

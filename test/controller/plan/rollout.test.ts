@@ -147,8 +147,8 @@ describe("a rolling update", () => {
     ).toBe("True PodFailing");
   });
 
-  it("replaces running but unready members only after two minutes without a majority", () => {
-    const lost = (lastTransitionTime: string): Observed => {
+  it("replaces running but unready members only after two minutes without a majority and without a start", () => {
+    const lost = (lastTransitionTime: string, startedMs = [0, 0, 0]): Observed => {
       const quorate = {
         type: "Quorate",
         status: "False",
@@ -157,11 +157,14 @@ describe("a rolling update", () => {
         observedGeneration: 1,
         lastTransitionTime,
       } as const;
-      const pods = [0, 1, 2].map((ordinal) => old(ordinal, { ready: false }));
+      const pods = [0, 1, 2].map((ordinal) => old(ordinal, { ready: false, startedMs: startedMs[ordinal] ?? 0 }));
       return { ...observe({ status: { conditions: [quorate] } }, { pods, configuration: null }), nowMs: NOW_MS };
     };
     expect(planned(lost(LONG_AGO))).toEqual(["deletePod demo-2"]);
     expect(planned(lost("2027-01-15T07:59:00Z"))).toEqual([]);
+    expect(planned(lost(LONG_AGO, [NOW_MS - 119_000, 0, 0]))).toEqual([]);
+    expect(planned(lost(LONG_AGO, [0, 0, NOW_MS - 119_000]))).toEqual([]);
+    expect(planned(lost(LONG_AGO, [NOW_MS - 120_000, 0, 0]))).toEqual(["deletePod demo-2"]);
   });
 
   it("keeps an unready member that the majority needs", () => {

@@ -45,6 +45,7 @@ export interface Pod {
   readonly createdMs: number;
   node: string | null;
   running: boolean;
+  startedMs: number;
   ready: boolean;
   terminating: boolean;
   label: boolean;
@@ -215,6 +216,7 @@ export class World {
         createdMs: this.nowMs,
         node: null,
         running: false,
+        startedMs: 0,
         ready: false,
         terminating: false,
         label: false,
@@ -239,6 +241,7 @@ export class World {
       pod.image !== "crashing"
     ) {
       pod.running = true;
+      pod.startedMs = this.nowMs;
       pod.keys = [];
       claim.volume ??= this.blankVolume();
     }
@@ -400,6 +403,7 @@ export class World {
     uid,
     ordinal,
     running,
+    startedMs,
     ready,
     terminating,
     revision,
@@ -415,6 +419,7 @@ export class World {
       node,
       ip: running ? "10.1.0.1" : null,
       running,
+      startedMs: running ? startedMs : 0,
       ready,
       terminating,
       revision,
