@@ -84,11 +84,19 @@ it("a state that differs is repaired once, then raises the alarm, and a rollback
 
 it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no directory", async () => {
   const { directory, start, startThree } = await plan("a", "b", "c");
-  const words = { ...(await fromGuide(directory, 4)), queries: { all: (state: unknown) => state } };
-  const padded = { ...words, apply: (state, [word], context) => words.apply(state, word, context) } satisfies Machine<
-    unknown,
-    unknown[]
-  >;
+  // The bytes in each command only fill the log, so that the members make snapshots.
+  const padded = defineMachine({
+    initial: { list: [] as string[], index: new Set<string>() },
+    apply({ list, index }, [word]: [string, Uint8Array]) {
+      index.add(word);
+      return list.push(word);
+    },
+    queries: { all: (state) => state },
+    snapshots: {
+      save: ({ list }) => [list],
+      restore: (parts) => ({ list: parts.flat(), index: new Set(parts.flat()) }),
+    },
+  });
   const [a, , c] = await startThree(padded);
   for (let count = 0; count < 70; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
   await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: directory }).length).toBeGreaterThan(1);
