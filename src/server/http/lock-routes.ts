@@ -114,6 +114,7 @@ export function lockRoutes(waits: StreamPool<OpenWatch>): readonly Route[] {
       path: "/v1/locks/holder",
       access: "client",
       query: NAME,
+      requiredQuery: ["name"],
       responds: lockHolder,
       handler: async ({ name }, _request, reply) => {
         if (name === undefined) throw badRequest("Give the name of the lock, as in ?name=billing.");

@@ -44,6 +44,8 @@ export interface Route<Params = Checks, Query = Checks, Headers = Checks, Body =
   readonly params?: Params;
   /** All other query parameters are refused, unless the route is `public`. */
   readonly query?: Query;
+  /** The query parameters that the handler cannot do without. The OpenAPI document marks them as required. */
+  readonly requiredQuery?: readonly string[];
   readonly headers?: Headers;
   /** The JSON body of a POST. The body of a PUT is a value, which the handler finds in the request. */
   readonly body?: Check<Body>;

@@ -73,8 +73,8 @@ export function openApiDocument(routes: readonly Route[]): object {
 function operationOf(route: Route): object {
   const { id, summary, method, access, head, params, query, headers, body, bodyIsOptional, responds } = route;
   const parameters = [
-    ...parametersIn("path", params),
-    ...parametersIn("query", query),
+    ...parametersIn("path", params, Object.keys(params ?? {})),
+    ...parametersIn("query", query, route.requiredQuery),
     ...parametersIn("header", headers),
   ];
   const successes =
@@ -92,10 +92,10 @@ function operationOf(route: Route): object {
   };
 }
 
-function parametersIn(place: string, checks: Route["query"] = {}): object[] {
+function parametersIn(place: string, checks: Route["query"] = {}, required: readonly string[] = []): object[] {
   return Object.entries(checks).map(([name, check]) => {
     const { description, ...schema } = schemaOf(check, name);
-    return { name, in: place, ...(place === "path" && { required: true }), description, schema };
+    return { name, in: place, ...(required.includes(name) && { required: true }), description, schema };
   });
 }
 

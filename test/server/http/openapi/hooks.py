@@ -12,6 +12,8 @@ RIGHTFUL_REFUSALS = [
     # They depend on the state of the store.
     "SYNOD_ERR_(PRECONDITION|LOCK_LOST|COMPACTED|FUTURE_REVISION|OTHER_CLUSTER)",
     "must be the cursor from an earlier response",
+    "must be the one from the response that granted the lock",
+    "This id has a place with another value",
     # A pattern cannot bound the number in an event id.
     "Last-Event-ID must be a decimal number",
     # OpenAPI cannot relate two query parameters.
