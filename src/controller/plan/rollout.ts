@@ -1,10 +1,10 @@
 import { majorityOf } from "../../paxos/configuration.ts";
-import { isLive, votersOf } from "./configured-members.ts";
+import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
 import { configuredAt, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait, nameList } from "./step.ts";
 
-/** After this long without a quorum, a rollout replaces unready pods anyway, because that cannot make things worse. */
+/** After this long without a quorum, a rollout replaces an unready pod anyway, because the new revision may help. */
 const HOPELESS_MS = 120_000;
 
 /**
@@ -35,17 +35,14 @@ export function planRollout(clusterState: ClusterState): Step | null {
 
 /**
  * Replaces an unready member if the others keep a majority without it. If the cluster is too small for that, all voters
- * must be alive instead. Without any majority, waits for two minutes first, also after the start of each member, which
- * may be about to restore the majority.
+ * must be alive instead. Without any majority, waits until the outage is hopeless.
  */
 function replaceUnready(clusterState: ClusterState, unready: readonly ObservedPod[]): Step {
   const { stable } = clusterState;
   const waiting = wait(`Waiting for ${nameList(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
     const [pod] = leaderLast(clusterState, unready);
-    const { pods, nowMs } = clusterState.observed;
-    const stuckMs = Math.min(quorumLostMs(clusterState, ["False"]), ...pods.map(({ startedMs }) => nowMs - startedMs));
-    return pod !== undefined && stuckMs >= HOPELESS_MS ? replace(pod) : waiting;
+    return pod !== undefined && isHopeless(clusterState) ? replace(pod) : waiting;
   }
   const voters = votersOf(stable);
   const [pod] = leaderLast(clusterState, unready).filter((candidate) => {
@@ -53,6 +50,15 @@ function replaceUnready(clusterState: ClusterState, unready: readonly ObservedPo
     return others.filter(isLive).length >= majorityOf(voters.length) || voters.every(isLive);
   });
   return pod === undefined ? waiting : isLeader(stable, pod) ? handOver(clusterState, stable, pod) : replace(pod);
+}
+
+/** Whether the quorum has long been lost, and no member is about to restore it. */
+function isHopeless(clusterState: ClusterState): boolean {
+  const { configuration, observed } = clusterState;
+  // The status is from the last pass, so it still reports an outage that an election has just ended.
+  if (configuration?.fromLeader === true && hasLiveQuorum(votersOf(configuration))) return false;
+  const sinceStartsMs = observed.pods.map(({ startedMs }) => observed.nowMs - startedMs);
+  return Math.min(quorumLostMs(clusterState, ["False"]), ...sinceStartsMs) >= HOPELESS_MS;
 }
 
 function replaceReady(clusterState: ClusterState, all: readonly ObservedPod[], outdated: readonly ObservedPod[]): Step {

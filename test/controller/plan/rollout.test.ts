@@ -165,6 +165,9 @@ describe("a rolling update", () => {
     expect(planned(lost(LONG_AGO, [NOW_MS - 119_000, 0, 0]))).toEqual([]);
     expect(planned(lost(LONG_AGO, [0, 0, NOW_MS - 119_000]))).toEqual([]);
     expect(planned(lost(LONG_AGO, [NOW_MS - 120_000, 0, 0]))).toEqual(["deletePod demo-2"]);
+    // The status still reports the outage, but a new leader has a majority that needs demo-2.
+    const elected = configuration([voter(0), voter(1, { live: false }), voter(2)], { pending: true });
+    expect(planned({ ...lost(LONG_AGO), configuration: elected })).toEqual([]);
   });
 
   it("keeps an unready member that the majority needs", () => {
