@@ -26,8 +26,9 @@ async function main(): Promise<void> {
   const command = `${words.join(" ")} `;
   // Restart Node.js only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
   if ((isMember || NEEDS_FLAGS.test(command)) && hasReadableArguments(process.argv)) {
-    const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
+    const { limitYoungGeneration, restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
     if (isMember) sizeHeap();
+    else if (/^(recover|fork) /.test(command)) limitYoungGeneration();
     else restartWith();
   }
   // The interactive commands stop with their terminal even under `nohup`.

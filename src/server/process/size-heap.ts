@@ -37,6 +37,14 @@ export function sizeHeap(): void {
 }
 
 /**
+ * Restarts a command that replays a member's WAL, with a young generation no larger than a member's. During a long
+ * replay, V8 would let it grow by about 50 MiB.
+ */
+export function limitYoungGeneration(): void {
+  restartWith(heapFlags(availableBytes(), givenFlags()).filter((flag) => flag.startsWith("--max-semi")));
+}
+
+/**
  * Replaces the program with a Node.js that has `NODE_FLAGS` and `flags`, because V8 reads its flags only at the start.
  * The pid and the standard streams stay the same. Call it before anything else has been opened.
  *

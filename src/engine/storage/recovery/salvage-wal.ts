@@ -26,6 +26,13 @@ export async function salvageWal(wal: WalDirectory): Promise<SalvagedWal> {
   const summary = new WalSummary();
   const entries: SegmentEntry[] = [];
   let [heldSlot, snapshotSlot, firstSequence] = [0, 0, Infinity];
+  // All segments are read into one buffer, because V8 lets many unused ones pile up before it frees them.
+  let memory = new Uint8Array();
+  const readWhole = async (file: FileHandle): Promise<Uint8Array> => {
+    const size = await file.size();
+    if (memory.length < size) memory = new Uint8Array(size);
+    return file.read(0, size, memory).catch(() => readGoodPages(file, size));
+  };
   for (const segment of segmentNumbers(await wal.fileSystem.list(wal.directory).catch(orElse([]))).toReversed()) {
     const bytes = await withSegment(wal, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
     const index = new SegmentIndex(segment);
@@ -53,11 +60,6 @@ function* validBatches(bytes: Uint8Array, memberId: MemberId, segment: number) {
       yield { sequence: read.batch.sequence, offset, end: read.end, ...contentsOf(read.batch) };
     offset = read.kind === "batch" ? read.end : offset + SECTOR_BYTES;
   }
-}
-
-async function readWhole(file: FileHandle): Promise<Uint8Array> {
-  const size = await file.size();
-  return file.read(0, size).catch(() => readGoodPages(file, size));
 }
 
 /** Pages that the disk cannot read become zeros. */
