@@ -51,6 +51,8 @@ export class Operation {
   goesAhead = false;
   /** Whether nobody waits for this operation, so that its timers must not keep the process alive. */
   inBackground = false;
+  /** The monotonic time after which a retry is unlikely to be answered before the timeout. */
+  tooLateMs = Infinity;
   /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};

@@ -33,6 +33,8 @@ const OUTSTANDING_BYTES = 8 * 1024 * 1024;
 export const MAX_CALLS = 100_000;
 /** The pause after an attempt has failed. */
 const BACK_OFF = { firstMs: 10, mostMs: 250 };
+/** A retry needs this long for its answer, or a tenth of the call's timeout if that is less. */
+const LAST_ANSWER_MS = 1_000;
 /** How long a client that closes waits for responses. Its sent requests can still take effect. */
 const CLOSE_GRACE_MS = 1000;
 /** A session that was idle for this long is replaced, because the cluster may end it and then not recognize a retry. */
@@ -268,7 +270,7 @@ export class Calls {
       operation.inBackground = inBackground;
       room.used += 1;
       const place = this.#operations.add(operation);
-      const startMs = signal === undefined ? 0 : this.clock.nowMs();
+      const startMs = this.clock.nowMs();
       const stopListening =
         signal &&
         onAbort(signal, () => {
@@ -280,6 +282,7 @@ export class Calls {
         });
       const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
       const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
+      operation.tooLateMs = startMs + limitMs - Math.min(LAST_ANSWER_MS, limitMs / 10);
       operation.cancelDeadline = this.#clockOf(operation).schedule(limitMs, () => this.#timedOut(operation, limitMs));
       this.#enqueue(operation);
       this.#pump();
@@ -475,7 +478,8 @@ export class Calls {
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
-    if (error.code === "SYNOD_ERR_NO_SPACE") {
+    const isFull = error.code === "SYNOD_ERR_NO_SPACE";
+    if (isFull) {
       // The cluster is full. Give up this write's priority and sequence number, so that it does not block deletes.
       operation.goesAhead = false;
       if (operation.session !== null && !operation.isInDoubt) operation.leaveSession();
@@ -483,6 +487,8 @@ export class Calls {
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
     operation.cancelRetry = this.#clockOf(operation).schedule(delayMs, () => {
+      // Let the timeout report the full cluster. With an unanswered retry, it could only report an unknown outcome.
+      if (isFull && !operation.isInDoubt && this.clock.nowMs() > operation.tooLateMs) return;
       this.#pausing.delete(operation);
       this.#enqueue(operation);
       this.#pump();
