@@ -28,7 +28,7 @@ async function main(): Promise<void> {
   if ((isMember || NEEDS_FLAGS.test(command)) && hasReadableArguments(process.argv)) {
     const { limitYoungGeneration, restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
     if (isMember) sizeHeap();
-    else if (/^(recover|fork) /.test(command)) limitYoungGeneration();
+    else if (/^(recover|fork|backup job) /.test(command)) limitYoungGeneration();
     else restartWith();
   }
   // The interactive commands stop with their terminal even under `nohup`.
