@@ -487,10 +487,10 @@ export class Calls {
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
     operation.cancelRetry = this.#clockOf(operation).schedule(delayMs, () => {
-      // Let the timeout report the full cluster. With an unanswered retry, it could only report an unknown outcome.
-      if (isFull && !operation.isInDoubt && this.clock.nowMs() > operation.tooLateMs) return;
       this.#pausing.delete(operation);
-      this.#enqueue(operation);
+      // Let the timeout report the full cluster. With an unanswered retry, it could only report an unknown outcome.
+      const givesUp = isFull && !operation.isInDoubt && this.clock.nowMs() > operation.tooLateMs;
+      if (!givesUp) this.#enqueue(operation);
       this.#pump();
     });
   }
