@@ -93,7 +93,9 @@ it("a member that lost its disk returns from the user's snapshot, and a broken r
     },
     queries: { all: (state) => state },
     snapshots: {
-      save: ({ list }) => [list],
+      *save({ list }) {
+        for (let start = 0; start < list.length; start += 10) yield list.slice(start, start + 10);
+      },
       restore: (parts) => ({ list: parts.flat(), index: new Set(parts.flat()) }),
     },
   });

@@ -2,7 +2,7 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
 import { type Condition, type ConditionType, namesArchive } from "../resource/paxos-cluster.ts";
 import { backedUp } from "./backups.ts";
-import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import { isLive, isQuorate, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
@@ -73,8 +73,7 @@ export function conditionsOf(clusterState: ClusterState, findings: Findings): re
 function quorateOf(clusterState: ClusterState): Verdict {
   const { clusterId, configuration, members, desired } = clusterState;
   if (desired === 0 && members.size === 0) return STOPPED;
-  const voters = configuration === null ? [] : votersOf(configuration);
-  if (configuration?.fromLeader === true && hasLiveQuorum(voters)) return holds("A majority of the voters is alive.");
+  if (isQuorate(configuration)) return holds("A majority of the voters is alive.");
   if (clusterId === null || isStarting(clusterState.observed, "Quorate"))
     return { status: "False", reason: "NotBootstrapped", message: "The cluster has not started yet." };
   const unreachable = unreachableQuorum(clusterState);
@@ -88,6 +87,7 @@ function quorateOf(clusterState: ClusterState): Verdict {
         lastResort(clusterState),
     };
   }
+  const voters = configuration === null ? [] : votersOf(configuration);
   const live = voters.filter(isLive).length;
   const counted = configuration?.fromLeader === true ? `, but only ${live} are alive` : "";
   const needed =

@@ -20,6 +20,11 @@ export function hasLiveQuorum(voters: readonly ConfiguredMember[]): boolean {
   return voters.filter(isLive).length >= majorityOf(voters.length);
 }
 
+/** Whether a leader reports that a majority of the voters is alive. */
+export function isQuorate(configuration: ObservedConfiguration | null): boolean {
+  return configuration?.fromLeader === true && hasLiveQuorum(votersOf(configuration));
+}
+
 /** The ordinal of the pod that runs this member; null for a member that was added by hand under another name. */
 export function podOrdinalOf(cluster: string, { name }: ConfiguredMember): number | null {
   const ordinal = ordinalOf(cluster, name);

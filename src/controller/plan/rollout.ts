@@ -1,5 +1,5 @@
 import { majorityOf } from "../../paxos/configuration.ts";
-import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import { isLive, isQuorate, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
 import { configuredAt, ordinalsBelow, quorumLostMs, type ClusterState } from "./cluster-state.ts";
 import { act, type Step, wait, nameList } from "./step.ts";
@@ -56,7 +56,7 @@ function replaceUnready(clusterState: ClusterState, unready: readonly ObservedPo
 function isHopeless(clusterState: ClusterState): boolean {
   const { configuration, observed } = clusterState;
   // The status is from the last pass, so it still reports an outage that an election has just ended.
-  if (configuration?.fromLeader === true && hasLiveQuorum(votersOf(configuration))) return false;
+  if (isQuorate(configuration)) return false;
   const sinceStartsMs = observed.pods.map(({ startedMs }) => observed.nowMs - startedMs);
   return Math.min(quorumLostMs(clusterState, ["False"]), ...sinceStartsMs) >= HOPELESS_MS;
 }
