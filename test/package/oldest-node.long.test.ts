@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { packReplica } from "../../tools/replica-package/build.ts";
+import { ENTRIES, packReplica } from "../../tools/replica-package/build.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { MAIN } from "../harness/paths.ts";
 import { Program } from "../harness/program.ts";
@@ -99,6 +99,19 @@ describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-repli
     const program = start(OLDEST, "others.mjs", MAIN, `a=127.0.0.1:${await freePorts(1)}`);
     expect([await program.ended, program.output]).toEqual([0, "held\n"]);
   });
+});
+
+// Many tests of the suite `node22` run these sources as they are. Only the bundle rewrites newer syntax, such as `using`.
+it.runIf(findTool(OLDEST))("the sources of synod-replica run on the oldest Node.js", async () => {
+  const withSources = ENTRIES.reduce(
+    (code, entry) =>
+      code.replace(`"${join("synod-replica", entry.path)}"`, JSON.stringify(join(ROOT, entry["synod-source"]))),
+    OTHER_ENTRIES.replace('data: "embedded"', 'data: "from-sources"'),
+  );
+  expect(withSources).not.toContain('"synod-replica');
+  write("from-sources.mjs", withSources);
+  const program = start(OLDEST, "from-sources.mjs", MAIN, `a=127.0.0.1:${await freePorts(1)}`);
+  expect([await program.ended, program.output]).toEqual([0, "held\n"]);
 });
 
 /** The oldest release has these options, but its types lack them. */
