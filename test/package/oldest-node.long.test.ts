@@ -101,7 +101,8 @@ describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-repli
   });
 });
 
-// Many tests of the suite `node22` run these sources as they are. Only the bundle rewrites newer syntax, such as `using`.
+// The suite `node22` starts members from their sources, where nothing rewrites newer syntax such as `using`. CI does not
+// run that suite, so this test checks the sources instead.
 it.runIf(findTool(OLDEST))("the sources of synod-replica run on the oldest Node.js", async () => {
   const withSources = ENTRIES.reduce(
     (code, entry) =>
