@@ -50,8 +50,12 @@ const common = {
 /** Only the long tests find the tools, so `npm test` runs the same tests on every machine. */
 const withTools = { ...common, env: { PATH: pathWithTools() } };
 
-/** The model checker, the stress run and the simulator's search each keep all cores busy. */
-const alone = ["test/{docs/tla/*,stress/*,simulation/simulator/seeds}.long.test.ts"];
+const alone = [
+  // The model checker, the stress run and the simulator's search each keep all cores busy.
+  "test/{docs/tla/*,stress/*,simulation/simulator/seeds}.long.test.ts",
+  // These limit CPU time, which grows while another test uses the same cores.
+  "test/{package/start-up,replica/simulate/seeds}.long.test.ts",
+];
 
 /** The tests also run on the oldest Node.js, which cannot parse `using`. */
 const oxc = { target: `node${process.versions.node}` };
