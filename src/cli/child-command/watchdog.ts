@@ -43,12 +43,18 @@ run_timers() {
  * SIGKILL takes several rounds, because a process can start another between a search and the signal.
  *
  * synod can die after it has started the command, and before it has named the job. On Linux, `find_command` then finds
- * it by the lock's key in its environment. $id is the random part of that key.
+ * it by the lock's key in its environment. $id is the random part of that key. The command's descendants have that key
+ * too, so $command then lists them all, and each is signaled as a process group. `forget_groups` drops the empty
+ * groups, because the system may give their ids to other programs.
  */
 const SIGNAL_JOB = `
 find_command() {
-  [ -z "$isNamed$command$runId" ] || return
-  command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)) sessions=$command
+  [ -z "$isNamed$isFound$runId" ] || return
+  command=$(echo $(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3))
+  sessions=$command isFound=$command
+}
+forget_groups() {
+  [ -z "$isFound" ] || command=$(echo $(for group in $command; do kill -0 "-$group" && echo $group; done))
 }
 search() {
   find_command
@@ -69,7 +75,7 @@ signal_job() {
       kill)
         for signal in STOP KILL KILL KILL KILL; do search; [ -n "$all" ] || break; kill -s $signal $all; done
         signal_command KILL ;;
-      search) before=$all; search && [ -z "$before$all" ] && ! signal_group 0 && kill -s KILL 0 ;;
+      search) forget_groups; before=$all; search && [ -z "$before$all" ] && ! signal_group 0 && kill -s KILL 0 ;;
     esac
   done
 }`;
@@ -80,7 +86,7 @@ signal_job() {
  */
 const SCRIPT = `
 trap '' HUP INT QUIT TERM PIPE USR1 USR2
-id=$1 runId=$2 session=$3 timer= isNamed= command= pids= sessions= ownGroup= all=
+id=$1 runId=$2 session=$3 timer= isNamed= isFound= command= pids= sessions= ownGroup= all=
 ${FIND_PROCESSES}
 signal_group() { [ -z "$runId" ] && [ -n "$command" ] && for group in $command; do kill "-$1" "-$group"; done; }
 ${RUN_TIMERS}

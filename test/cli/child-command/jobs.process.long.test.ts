@@ -15,6 +15,7 @@ import { type Cluster, startCluster } from "../../../src/local/testing/index.ts"
 import { MAIN } from "../../harness/paths.ts";
 import { isAlive, Program, Scratch } from "../../harness/program.ts";
 import { tcpProxy } from "../../support/tcp-proxy.ts";
+import { reuseSession } from "./reuse-session.ts";
 import { JobRun, type JobSetup, SESSIONS } from "./start-job.ts";
 
 const scratch = new Scratch();
@@ -284,16 +285,6 @@ describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("a job"
   });
 
   describe("whose session has become empty", () => {
-    /** Kills a session's last process, and has another program start a session with the same id 1.5 s later. */
-    async function reuseSession(id: number, lastPid = id): Promise<void> {
-      const script = `sleep 0.5; kill -9 ${lastPid}; while kill -0 ${lastPid}; do sleep 0.1; done; sleep 1.5
-        until [ "$!" = ${id} ]; do
-          kill $!; echo ${id - 1} > /proc/sys/kernel/ns_last_pid; setsid sleep 60 > /dev/null 2>&1 &
-        done`;
-      await new Program(["bash", "-c", script]).ended;
-      onTestFinished(() => void signalProcess(id, "SIGKILL"));
-    }
-
     it.each(["a failure", "SIGSTOP", "SIGKILL"] as const)(
       "spares the next user of that id after %s",
       async (signal) => {
