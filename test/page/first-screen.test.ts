@@ -107,6 +107,27 @@ it.each(["no answer", "leader"])(
 );
 
 it.each([
+  ["seen", [{ role: "candidate", round: 3 }]],
+  ["missed", []],
+])(
+  "the story of a death outlasts a second election of the successor, whose campaign the page has %s",
+  (_, campaign) => {
+    const member = { state: "running", role: "follower", round: 1, actions: [] };
+    const afterDeath = [{ role: "leader", round: 2 }, ...campaign, { role: "leader", round: 3 }];
+    let story = NO_STORY;
+    const told = [[{ role: "leader" }, {}], ...afterDeath.map((own) => [{ role: "-", state: "killed" }, own])].map(
+      (two) => {
+        const nodes = [...two, {}].map((own, at) => ({ ...member, name: `n${at + 1}`, ...own }));
+        story = observe(story, nodes);
+        return [tell(story, nodes)[0], story.term];
+      },
+    );
+    // The page measures the pause from a write of the term before, so the term must stay too.
+    expect(told.at(-1)).toEqual(["n1 died, and n2 took over.", 2]);
+  },
+);
+
+it.each([
   [true, "Looking for the leader…"],
   [false, "With 1 of 3 members left, the cluster waits."],
 ])("with links to the silent members up (%s), the page says: %s", (isLinked, sentence) => {

@@ -67,13 +67,14 @@ export function observe(story: Story, nodes: readonly LiveNode[]): Story {
   const [leader, { latest }] = [leaderOf(nodes), story];
   const ended = latest === null ? null : causeOf(latest.name, story.ended, nodes);
   if (leader === undefined) return { ...story, ended };
-  const isSame = leader.name === latest?.name;
-  if (isSame && leader.round === latest.round && ended !== "outage") {
+  const current = { name: leader.name, round: leader.round };
+  // A leader that is elected again without having fallen, as after a contested election, continues its leadership.
+  if (leader.name === latest?.name && (ended === null || (leader.round === latest.round && ended !== "outage"))) {
     const isOpen = isUnconfirmed(story.before) && story.before.name !== leader.name;
-    return { ...story, ended: null, before: isOpen ? fateOf(story.before.name, nodes) : story.before };
+    return { ...story, latest: current, ended: null, before: isOpen ? fateOf(story.before.name, nodes) : story.before };
   }
-  const before = ended ?? (latest === null || isSame ? null : fateOf(latest.name, nodes));
-  return { latest: { name: leader.name, round: leader.round }, term: story.term + 1, before, ended: null, proof: null };
+  const before = ended ?? (latest === null ? null : fateOf(latest.name, nodes));
+  return { latest: current, term: story.term + 1, before, ended: null, proof: null };
 }
 
 /** Why the leadership of `name` has ended. The first confirmed cause stays, unless an outage follows. */
