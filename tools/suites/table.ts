@@ -76,8 +76,9 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("compose", "docker/compose"),
   {
+    // These tests run one at a time. Each has ten seconds, and on a slow machine two clusters take that long to start.
     name: "conformance",
-    command: [...CONFORMANCE, "common", "--only=synod", "--jobs=2", `--run=${CONFORMANCE_SLICE}`],
+    command: [...CONFORMANCE, "common", "--only=synod", `--run=${CONFORMANCE_SLICE}`],
   },
   {
     // `month` also upgrades, archives and restores, so the files `upgrade` and `backup` run only in the third tier.
