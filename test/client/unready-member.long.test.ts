@@ -192,6 +192,14 @@ function untilReady(cluster: TestCluster, name: string, isReady: boolean): Promi
   });
 }
 
+/** Resolves once `name` leads, and all members are ready. */
+async function makeLeader(cluster: TestCluster, name: string): Promise<void> {
+  for (const member of cluster.names) await untilReady(cluster, member, true);
+  const { url } = await cluster.leader();
+  await new MemberClient(url, { timeoutMs: STEP_TIMEOUT_MS }).transferLeadership(name);
+  for (const member of cluster.names) await untilReady(cluster, member, true);
+}
+
 async function untilLeaseExpires(client: SynodClient): Promise<void> {
   const { revision } = await client.put("expires", "", TTL);
   for await (const { type } of client.watch("expires", { from: revision })) if (type === "delete") return;
@@ -225,6 +233,8 @@ async function runUsers(cluster: TestCluster, fault: Fault): Promise<void> {
       );
       await Promise.race([waits.promise, done]);
     }
+  // The members' links pass through this process. While it starts the users, it can stall long enough for an election.
+  await makeLeader(cluster, fault.leader);
   const endFault = await fault.inject(cluster, healthy);
   try {
     await untilReady(cluster, VICTIM, false).then(failed.resolve);
@@ -244,10 +254,7 @@ describe.concurrent("clients", () => {
     const fault = make();
     const options = { nodes: 3, disk: "real", segmentBytes: 2 ** 26, snapshotBytes: 2 ** 26 } as const;
     await withCluster({ ...options, ...(fault.proxy && { network: { proxy: fault.proxy } }) }, async (cluster) => {
-      for (const member of cluster.names) await untilReady(cluster, member, true);
-      const { url } = await cluster.leader();
-      await new MemberClient(url, { timeoutMs: STEP_TIMEOUT_MS }).transferLeadership(fault.leader);
-      for (const member of cluster.names) await untilReady(cluster, member, true);
+      await makeLeader(cluster, fault.leader);
       await runUsers(cluster, fault);
     });
   });

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { type HeldLock, type LeaseOptions, SynodClient, SynodError } from "../../../src/index.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { type Running, startApi } from "../../server/http/fixture.ts";
@@ -204,19 +204,22 @@ async function registering(world: World, stage: Stage, event: Event): Promise<st
   return registration.state === "holding" ? "has its key" : "ends";
 }
 
-it.each(EVENTS)("every call does what the guide says, at every stage: %s", async (event) => {
-  const cases = [...Object.keys(CALLS), "register"].flatMap((name) => STAGES.map((stage) => ({ name, stage })));
-  const results = cases.map(async ({ name, stage }) => {
-    await using world = await new World().start();
-    const run = (): Promise<string> => {
-      if (name === "register") return registering(world, stage, event);
-      return stage === "waiting" ? whileWaiting(world, name, event) : whileRunning(world, name, stage, event);
-    };
-    return `${name}, ${stage}: ${await run().catch(String)}`;
+// All members share this event loop, so only the stages of one call run at once. With more of them on a slow machine, a
+// member stays silent for a second, and its client rightly takes that for an outage.
+describe.each(EVENTS)("every call does what the guide says, at every stage: %s", (event) => {
+  it.each([...Object.keys(CALLS), "register"])("%s", async (name) => {
+    const results = STAGES.map(async (stage) => {
+      await using world = await new World().start();
+      const run = (): Promise<string> => {
+        if (name === "register") return registering(world, stage, event);
+        return stage === "waiting" ? whileWaiting(world, name, event) : whileRunning(world, name, stage, event);
+      };
+      return `${stage}: ${await run().catch(String)}`;
+    });
+    expect(await Promise.all(results)).toEqual(
+      STAGES.map((stage) => `${stage}: ${promised(CALLS[name]?.[0] ?? name, stage, event)}`),
+    );
   });
-  expect(await Promise.all(results)).toEqual(
-    cases.map(({ name, stage }) => `${name}, ${stage}: ${promised(CALLS[name]?.[0] ?? name, stage, event)}`),
-  );
 });
 
 it("a stall of the process is no outage that would excuse a function's own error", async () => {
