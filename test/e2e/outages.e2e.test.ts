@@ -66,7 +66,10 @@ describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefin
   }
 
   async function watch(fault: () => Promise<unknown>): Promise<Seen> {
-    await expect.poll(() => open(prometheus, Date.now()).tile("Quorum")).toBe("all voters (green)");
+    const tileNow = (title: string): Promise<string> => open(prometheus, Date.now()).tile(title);
+    await expect.poll(() => tileNow("Quorum")).toBe("all voters (green)");
+    // Members report a pause for 30 s, so one of the previous scene would count in this one.
+    await expect.poll(async () => 1_000 * Number(await tileNow("Longest pause"))).toBeLessThan(SLACK_MS);
     const electionsBefore = Math.max(...(await cluster.statuses()).map(({ leaderChanges }) => leaderChanges));
     const [fromMs, fromNs] = [Date.now(), load.nowNs()];
     const answers: Seen["answers"][number][] = [];

@@ -39,6 +39,10 @@ const RESTARTED = {
   [end("new")]: "_ _ 96",
 };
 const LATE = { ...RESTARTED, synod_leader_changes_total: "_ _ 2" };
+const waited = (seconds: string): object => ({
+  ...Object.fromEntries(Object.entries(HEALTHY).map(([name, values]) => [name, `${values}x43`])),
+  'synod_write_pause_seconds{pod="a"}': seconds,
+});
 const pause = (name: string, series: object, value?: number) => ({
   ...quorum(name, series, value),
   panel: "Longest pause",
@@ -79,6 +83,10 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
       { ...RESTARTED, [start("new")]: "_ _ -900", [end("new")]: "_ _ -800" },
       0.11,
     ),
+    ...[
+      pause("counts a wait that a member still reports when the range begins", waited("7 7 7 0.1x42"), 7),
+      pause("forgets a wait that no member reports in the range", waited("7 7 0.1x43"), 0.1),
+    ].map((one) => ({ ...one, interval: "15s", at: "10m20s" })),
     pause("grows while all members are silent", { ...SILENT, [start("old")]: "5 stale" }, 115),
     pause("is unknown while nobody reports", { ...GONE, 'synod_write_pause_seconds{pod="a"}': "0.11 stale" }),
     pause("is unknown to a Prometheus that came late", LATE),
