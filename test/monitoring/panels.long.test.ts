@@ -39,6 +39,13 @@ const RESTARTED = {
   [end("new")]: "_ _ 96",
 };
 const LATE = { ...RESTARTED, synod_leader_changes_total: "_ _ 2" };
+/** Of the restarted members, Prometheus has so far scraped only one that took no part in the election. */
+const UNTIMED = {
+  ...HEALTHY,
+  synod_leader_changes_total: "1 stale 2",
+  'synod_write_pause_seconds{pod="a"}': "0.11x2",
+  [start("old")]: "5 stale",
+};
 const waited = (seconds: string): object => ({
   ...Object.fromEntries(Object.entries(HEALTHY).map(([name, values]) => [name, `${values}x43`])),
   'synod_write_pause_seconds{pod="a"}': seconds,
@@ -90,6 +97,10 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     pause("grows while all members are silent", { ...SILENT, [start("old")]: "5 stale" }, 115),
     pause("is unknown while nobody reports", { ...GONE, 'synod_write_pause_seconds{pod="a"}': "0.11 stale" }),
     pause("is unknown to a Prometheus that came late", LATE),
+    ...["Longest pause", "Pauses"].flatMap((panel) => [
+      { ...pause("is unknown until a member reports the end of the outage", UNTIMED), panel },
+      { ...pause("waits for no report beyond the leader's", { ...UNTIMED, synod_is_leader: "_ _ 1" }, 0.11), panel },
+    ]),
     { ...pause("is unknown to a Prometheus that came late", LATE), panel: "Elections" },
     { ...pause("is unknown without a leader", { synod_leader_changes_total: "1 stale" }), panel: "Elections" },
     { ...pause("shows an outage that Prometheus has missed", LATE, 26), panel: "Pauses" },
