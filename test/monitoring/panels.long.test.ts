@@ -45,6 +45,7 @@ const UNTIMED = {
   synod_leader_changes_total: "1 stale 2",
   'synod_write_pause_seconds{pod="a"}': "0.11x2",
   [start("old")]: "5 stale",
+  'synod_is_leader{pod="old"}': "1",
 };
 const waited = (seconds: string): object => ({
   ...Object.fromEntries(Object.entries(HEALTHY).map(([name, values]) => [name, `${values}x43`])),
@@ -97,10 +98,8 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     pause("grows while all members are silent", { ...SILENT, [start("old")]: "5 stale" }, 115),
     pause("is unknown while nobody reports", { ...GONE, 'synod_write_pause_seconds{pod="a"}': "0.11 stale" }),
     pause("is unknown to a Prometheus that came late", LATE),
-    ...["Longest pause", "Pauses"].flatMap((panel) => [
-      { ...pause("is unknown until a member reports the end of the outage", UNTIMED), panel },
-      { ...pause("waits for no report beyond the leader's", { ...UNTIMED, synod_is_leader: "_ _ 1" }, 0.11), panel },
-    ]),
+    pause("is unknown until a member reports the end of the outage", UNTIMED),
+    { ...pause("is empty until a member reports the end of the outage", UNTIMED), panel: "Pauses" },
     { ...pause("is unknown to a Prometheus that came late", LATE), panel: "Elections" },
     { ...pause("is unknown without a leader", { synod_leader_changes_total: "1 stale" }), panel: "Elections" },
     { ...pause("shows an outage that Prometheus has missed", LATE, 26), panel: "Pauses" },

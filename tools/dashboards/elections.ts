@@ -30,7 +30,7 @@ const now = {
       {
         unit: "s",
         description:
-          "The longest time in which writes waited, or no leader served. It covers the chosen range, and writes that waited up to 30 s before it. Unknown: Prometheus lacks the present, or the start of the range.",
+          "The longest time in which writes waited, or no leader served. It covers the chosen range, and waits that ended up to 30 s before it. Unknown: Prometheus lacks the present, the start of the range, or a member that voted in the latest election.",
       },
     ),
   ],

@@ -15,7 +15,7 @@ export const ELECTIONS = ifComplete(`sum(${AT_LAST} - ${AT_FIRST}) and ${HAS_LEA
 const reports = (end: "start" | "end", windows: readonly string[]): string =>
   windows.map((window) => `last_over_time(synod_outage_${end}_timestamp_seconds{${OF}}${window})`).join(" or ");
 
-/** The latest election as a label, unless it is the cluster's first, which ends no outage. */
+/** The latest election as a label, unless it is the cluster's first, for which no member reports an outage. */
 const LATEST = `count_values by (cluster_id) ("election", max by (cluster_id) (synod_leader_changes_total{${OF}}) > 1)`;
 
 /** The longest wait for a member's answer in `range`, or for a leader in the last `seconds`. */
@@ -23,8 +23,8 @@ function longestPause(range: string, seconds: string, windows: readonly string[]
   const start = `max by (cluster_id, election) (${reports("start", windows)})`;
   const end = `min by (cluster_id, election) (${reports("end", windows)})`;
   const ongoing = `time() - max(${start}) and ${QUORUM} == 0`;
-  // A member that missed the election does not report when the outage ended, and may be scraped before the others.
-  const endIsAwaited = `(${LATEST} unless ${end} unless on () synod_is_leader{${OF}} == 1)`;
+  // The leader reports when the outage ended. A member that missed the election does not, and may be scraped first.
+  const endIsAwaited = `(${LATEST} unless ${end})`;
   const pauses = [
     `max_over_time(synod_write_pause_seconds{${OF}}[${range}]) or synod_write_pause_seconds{${OF}}`,
     `(${end} > time() - (${seconds})) - ${start}`,
