@@ -13,7 +13,7 @@ spec:
         # Kubernetes stops a sidecar after the application. So no other pod leads while the application shuts down,
         # as long as its health URL answers.
         - name: election
-          image: synod:0.2.0
+          image: synod:0.3.0
           args: [elect, payments, --listen, "127.0.0.1:7070", --health, "http://127.0.0.1:8080/"]
           restartPolicy: Always
           env:
@@ -25,7 +25,7 @@ spec:
       containers:
         # Your application, in any language. It does not depend on synod.
         - name: main
-          image: synod:0.2.0
+          image: synod:0.3.0
           command: [tini, --, node, example/main.ts]
           volumeMounts: [{ name: program, mountPath: /opt/synod/example }]
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }

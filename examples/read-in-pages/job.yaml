@@ -11,7 +11,7 @@ spec:
       containers:
         - name: main
           # This image has Node.js and the package `synod`. Your own image needs both, and your program.
-          image: synod:0.2.0
+          image: synod:0.3.0
           command: [tini, --, node, example/main.ts]
           env:
             - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }

@@ -12,7 +12,7 @@ spec:
       containers:
         - name: main
           # Your image needs Node.js and the package `synod` for this.
-          image: synod:0.2.0
+          image: synod:0.3.0
           command: [tini, --, synod, elect, reports, --, example/worker.sh]
           env:
             - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }

@@ -16,7 +16,7 @@ spec:
           securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
           containers:
             - name: main
-              image: synod:0.2.0
+              image: synod:0.3.0
               args: [lock, --once-in, "3600", nightly-backup, --, example/backup.sh]
               env:
                 - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }

@@ -15,7 +15,7 @@ spec:
       containers:
         - name: main
           # This image has Node.js and the package `synod`. Your own image needs both, and your program.
-          image: synod:0.2.0
+          image: synod:0.3.0
           command: [tini, --, node, example/main.ts]
           resources: { requests: { cpu: 200m } }
           env:

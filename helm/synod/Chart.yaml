@@ -1,8 +1,8 @@
 apiVersion: v2
 name: synod
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 # The CRD's validation rules compare quantities, which CEL can do from this version on.
 kubeVersion: ">=1.30.0-0"
 description:
@@ -17,7 +17,7 @@ annotations:
   artifacthub.io/prerelease: "false"
   artifacthub.io/images: |
     - name: synod
-      image: synod:0.2.0
+      image: synod:0.3.0
   artifacthub.io/crds: |
     - kind: PaxosCluster
       version: v1alpha1
@@ -31,6 +31,6 @@ annotations:
         name: demo
       spec:
         replicas: 3
-        image: synod:0.2.0
+        image: synod:0.3.0
         storage:
           size: 1Gi

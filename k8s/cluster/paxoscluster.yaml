@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/instance: synod
     app.kubernetes.io/name: synod
     app.kubernetes.io/part-of: synod
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
     synod.dev/cluster: synod
 spec:
-  image: synod:0.2.0
+  image: synod:0.3.0
   imagePullPolicy: IfNotPresent
   podAnnotations:
     prometheus.io/path: /metrics

@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/instance: synod
     app.kubernetes.io/name: synod
     app.kubernetes.io/part-of: synod
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
   - apiGroups:

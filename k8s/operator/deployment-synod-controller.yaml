@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: synod
     app.kubernetes.io/name: synod
     app.kubernetes.io/part-of: synod
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   selector:
     matchLabels:
@@ -41,7 +41,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: controller
-          image: synod:0.2.0
+          image: synod:0.3.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

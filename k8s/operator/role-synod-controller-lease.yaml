@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: synod
     app.kubernetes.io/name: synod
     app.kubernetes.io/part-of: synod
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - coordination.k8s.io

@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: synod
     app.kubernetes.io/part-of: synod
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     argocd.argoproj.io/compare-options: IgnoreExtraneous
