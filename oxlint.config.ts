@@ -16,15 +16,16 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   server: "base net security paxos engine store api",
   client: "base net security paxos engine store api",
   backup: "base net security paxos engine store api server client",
+  kv: "base store api server client backup",
   etcd: "base net security paxos engine store api server backup",
   simulation: "base paxos engine store api server backup",
   replica: "base security engine server client etcd simulation",
   page: "paxos-made-simple paxos simulation",
   console: "base paxos engine store api server client",
   local: "base net security paxos engine api server client page console",
-  controller: "base net security paxos engine store api client backup etcd local",
+  controller: "base net security paxos engine store api client backup kv etcd local",
   chaos: "base paxos engine api client simulation local controller",
-  cli: "base net security paxos engine store api server client backup etcd replica console local controller chaos",
+  cli: "base net security paxos engine store api server client backup kv etcd replica console local controller chaos",
 };
 
 /** The layers of `src/engine/member`, the lowest first. Each directory or file may import only those before it. */

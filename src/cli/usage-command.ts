@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { rangeOf } from "../api/bytes.ts";
 import { unlessUpdating } from "../api/refusal.ts";
-import { reachOf } from "../backup/revert/revision-at.ts";
+import { reachOf } from "../kv/revert/revision-at.ts";
 import type { RawClient } from "../client/raw-client.ts";
 import { pagesOf } from "../client/values/pages.ts";
 import { fetchStatus } from "../engine/calls/member-client.ts";

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { countTraffic } from "../../bench/features/traffic.ts";
 import { rangeOf } from "../../src/api/bytes.ts";
-import { recentChanges } from "../../src/backup/revert/recent-changes.ts";
+import { recentChanges } from "../../src/kv/revert/recent-changes.ts";
 import { connectRaw } from "../../src/cli/connect.ts";
 import { kv } from "../cli/run-synod.ts";
 import { start } from "../client/start.ts";

@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { Person } from "../backup/revert/person.ts";
+import { Person } from "../kv/revert/person.ts";
 import { start } from "../client/start.ts";
 
 /** Somebody with a cluster that has these keys, and with these files in the directory `d`. */

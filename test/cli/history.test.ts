@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startCluster } from "../../src/local/testing/index.ts";
-import { Person } from "../backup/revert/person.ts";
+import { Person } from "../kv/revert/person.ts";
 import { kv, runSynod } from "./run-synod.ts";
 
 let cluster: Awaited<ReturnType<typeof startCluster>>;

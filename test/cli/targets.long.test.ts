@@ -11,7 +11,7 @@ import { commandsBelow } from "../../tools/reference/cli.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { ArchivedCluster } from "../backup/archive/archived-cluster.ts";
 import { end } from "../backup/archiver/archiving.ts";
-import { Person, undoLines } from "../backup/revert/person.ts";
+import { Person, undoLines } from "../kv/revert/person.ts";
 import { put } from "../store/helpers.ts";
 
 const [staging, production] = await Promise.all([startCluster(), startCluster()]);

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { end } from "../backup/archiver/archiving.ts";
-import { Person } from "../backup/revert/person.ts";
+import { Person } from "../kv/revert/person.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
 it("follows a cluster that starts late, compacts during an outage, and is restored after an empty one", async () => {

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Person } from "../backup/revert/person.ts";
+import { Person } from "../kv/revert/person.ts";
 import { start } from "../client/start.ts";
 
 async function atWork() {

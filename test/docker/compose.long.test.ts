@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { undoLines } from "../backup/revert/person.ts";
+import { undoLines } from "../kv/revert/person.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
 import { HAS_DOCKER } from "./has-docker.ts";

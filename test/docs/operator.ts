@@ -1,6 +1,6 @@
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Person } from "../backup/revert/person.ts";
+import { Person } from "../kv/revert/person.ts";
 import { AS_NOBODY, HAS_SERVICE_USER, NOBODY } from "../harness/process/service-user.ts";
 import type { Program } from "../harness/program.ts";
 

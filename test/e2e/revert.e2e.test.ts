@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { encodeKeys } from "../../src/backup/revert/key-file.ts";
+import { encodeKeys } from "../../src/kv/revert/key-file.ts";
 import { archivedKeys } from "../../src/controller/pods/archived-keys.ts";
 import { Release } from "../harness/kubernetes/release.ts";
-import { Person, undoLines } from "../backup/revert/person.ts";
+import { Person, undoLines } from "../kv/revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { needs, useNamespace } from "./support/use-namespace.ts";
 

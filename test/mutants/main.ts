@@ -21,6 +21,7 @@ const NEAR_TESTS: Readonly<Record<string, readonly string[]>> = {
   ],
   "src/store/": ["test/store/"],
   "src/backup/": ["test/backup/"],
+  "src/kv/": ["test/kv/"],
 };
 const IN_CI = new Set(CI_SUITES.flatMap(({ command }) => command));
 const LONG_TESTS_OUTSIDE_CI = files("test/**/*.long.test.ts").filter((file) => !IN_CI.has(file));

@@ -66,7 +66,7 @@ export const CI_SUITES: readonly Suite[] = [
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
   // `page/page` occupies one of the two workers for as long as the other three files take together.
-  long("page-archive", "page/{page,live}", "backup/{lifetime,revert/revert}"),
+  long("page-archive", "page/{page,live}", "backup/lifetime", "kv/revert/revert"),
   long(
     "tools",
     "chart/{subchart,argo-cd,notes,kustomizations,demo}",

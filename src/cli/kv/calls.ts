@@ -1,9 +1,9 @@
 import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
 import type { Status } from "../../api/types.ts";
-import type { ReadTtls } from "../../backup/export/key-lines.ts";
+import type { ReadTtls } from "../../kv/export/key-lines.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
-import { revisionAt } from "../../backup/revert/revision-at.ts";
+import { revisionAt } from "../../kv/revert/revision-at.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
 import type { RawClient } from "../../client/raw-client.ts";

@@ -1,6 +1,6 @@
 import { rangeOf } from "../../api/bytes.ts";
-import { HIDDEN, KeyDirectory, parentsOf } from "../../backup/apply/key-directory.ts";
-import { LEASED, Skipped } from "../../backup/apply/skipped.ts";
+import { HIDDEN, KeyDirectory, parentsOf } from "../../kv/apply/key-directory.ts";
+import { LEASED, Skipped } from "../../kv/apply/skipped.ts";
 import { writing } from "../../backup/files/local-files.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count, printableJson, quoteBytes } from "../../base/text/printable.ts";

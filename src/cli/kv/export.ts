@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
-import { endLine, pairLine } from "../../backup/export/format.ts";
-import { pairsOf, type ReadTtls } from "../../backup/export/key-lines.ts";
+import { endLine, pairLine } from "../../kv/export/format.ts";
+import { pairsOf, type ReadTtls } from "../../kv/export/key-lines.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import { count } from "../../base/text/printable.ts";
 import { pagesOf } from "../../client/values/pages.ts";

@@ -4,10 +4,10 @@ import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { unlessUpdating } from "../../api/refusal.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
-import type { ArchivedWrites, WritesRequest } from "../../backup/revert/archived-writes.ts";
-import { recentChanges, survivingWrites } from "../../backup/revert/recent-changes.ts";
-import { reachOf } from "../../backup/revert/revision-at.ts";
-import { type LoggedWrite, selectWrites } from "../../backup/revert/write-log.ts";
+import type { ArchivedWrites, WritesRequest } from "../../kv/revert/archived-writes.ts";
+import { recentChanges, survivingWrites } from "../../kv/revert/recent-changes.ts";
+import { reachOf } from "../../kv/revert/revision-at.ts";
+import { type LoggedWrite, selectWrites } from "../../kv/revert/write-log.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { connectRaw } from "../connect.ts";
 import { writeOutput } from "../output.ts";
@@ -94,7 +94,7 @@ async function fromArchive(
 ): Promise<ArchivedWrites | null> {
   const { archive, kubernetes, since } = flags;
   if (archive !== undefined)
-    return (await import("../../backup/revert/archived-writes.ts")).archivedWrites(archive, request, narrator);
+    return (await import("../../kv/revert/archived-writes.ts")).archivedWrites(archive, request, narrator);
   if (kubernetes === undefined || since === undefined) return null;
   const { writesInJob } = await import("../../controller/pods/archived-keys.ts");
   const job = { ...flags, kubernetes, prefix: request.prefix, say: narrator.say };

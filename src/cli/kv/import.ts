@@ -1,9 +1,9 @@
 import { createReadStream, statSync } from "node:fs";
-import { isSameValue, Plan } from "../../backup/apply/plan.ts";
-import { inBatches } from "../../backup/apply/plan-writer.ts";
-import { Skipped } from "../../backup/apply/skipped.ts";
-import { type Pair, readExport } from "../../backup/export/format.ts";
-import { pairsOf } from "../../backup/export/key-lines.ts";
+import { isSameValue, Plan } from "../../kv/apply/plan.ts";
+import { inBatches } from "../../kv/apply/plan-writer.ts";
+import { Skipped } from "../../kv/apply/skipped.ts";
+import { type Pair, readExport } from "../../kv/export/format.ts";
+import { pairsOf } from "../../kv/export/key-lines.ts";
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { hasCode } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";

@@ -1,8 +1,8 @@
 // What `synod kv apply`, `import` and `revert` do once they have compared: show the plan, and write it.
 import type { LockGuard } from "../../api/conditional-write.ts";
-import { type Kind, kindOf, type Plan } from "../../backup/apply/plan.ts";
-import { fitsOneTransaction, PlanWriter } from "../../backup/apply/plan-writer.ts";
-import { unifiedDiff } from "../../backup/apply/unified-diff.ts";
+import { type Kind, kindOf, type Plan } from "../../kv/apply/plan.ts";
+import { fitsOneTransaction, PlanWriter } from "../../kv/apply/plan-writer.ts";
+import { unifiedDiff } from "../../kv/apply/unified-diff.ts";
 import { hasCode, SynodError } from "../../base/errors/synod-error.ts";
 import { ignoredSignals } from "../../base/system/nohup.ts";
 import { count } from "../../base/text/printable.ts";

@@ -13,9 +13,9 @@ import type { Narrator } from "../../base/text/progress.ts";
 import { createCountedServer } from "../../net/memory-accounting/http-server.ts";
 import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../net/memory-accounting/accounting.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
-import { archivedWrites, type WritesRequest } from "../../backup/revert/archived-writes.ts";
-import { encodeKeys } from "../../backup/revert/key-file.ts";
-import { keysInState } from "../../backup/revert/read-past-keys.ts";
+import { archivedWrites, type WritesRequest } from "../../kv/revert/archived-writes.ts";
+import { encodeKeys } from "../../kv/revert/key-file.ts";
+import { keysInState } from "../../kv/revert/read-past-keys.ts";
 import { readBackup } from "../../backup/archive/backup-location.ts";
 
 /** The idle timeout of the request for keys. The job answers from memory, so only a dead connection reaches it. */

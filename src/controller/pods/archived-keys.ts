@@ -1,9 +1,9 @@
 import { hash, randomUUID } from "node:crypto";
 import { json } from "node:stream/consumers";
-import type { ArchivedWrites, WritesRequest } from "../../backup/revert/archived-writes.ts";
+import type { ArchivedWrites, WritesRequest } from "../../kv/revert/archived-writes.ts";
 import { askForKeys, type KeysTask } from "../backup-jobs/key-server.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
-import { decodeKeys, type Keys } from "../../backup/revert/key-file.ts";
+import { decodeKeys, type Keys } from "../../kv/revert/key-file.ts";
 import { MEMBER_PORT } from "../../base/defaults.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { printable } from "../../base/text/printable.ts";

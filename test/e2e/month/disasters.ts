@@ -1,7 +1,7 @@
 // The procedures of docs/how-to/when-things-go-wrong.md.
 import { expect } from "vitest";
 import { recoveryOf } from "../../../src/controller/resource/recovery.ts";
-import { undoLines } from "../../backup/revert/person.ts";
+import { undoLines } from "../../kv/revert/person.ts";
 import { gatherOn, MEMBERS, withoutPower } from "./faults.ts";
 import { underQuota } from "./releases.ts";
 import { BOUND_MS, CHART_PAGE, install, POLL, printed, type Installation, untilArchived } from "./installation.ts";

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAX_REPLY_BYTES } from "../../../src/api/client-protocol.ts";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
-import { revisionAt } from "../../../src/backup/revert/revision-at.ts";
+import { revisionAt } from "../../../src/kv/revert/revision-at.ts";
 import { isClientCommand, stateVersionOf } from "../../../src/store/command-table.ts";
 import { encodeCommand, validateCommand } from "../../../src/store/commands.ts";
 import { keyFromText, keyToText } from "../../../src/store/key.ts";

@@ -7,7 +7,7 @@ import { callbackify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupDirectory } from "../../../../src/backup/files/backup-directory.ts";
 import { writeParts, clientFiles } from "../../../../src/backup/files/local-files.ts";
-import { type Keys, saveKeys } from "../../../../src/backup/revert/key-file.ts";
+import { type Keys, saveKeys } from "../../../../src/kv/revert/key-file.ts";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
 import { PinnedDirectory } from "../../../../src/engine/storage/disk/pinned-directory.ts";
 import { replaceFile } from "../../../../src/engine/storage/disk/replace-file.ts";

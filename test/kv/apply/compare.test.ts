@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { sideBySide } from "../../../src/backup/apply/compare.ts";
+import { sideBySide } from "../../../src/kv/apply/compare.ts";
 
 it("a comparison that fails closes both lists", async () => {
   const closed: string[] = [];

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { writing, clientFiles } from "../files/local-files.ts";
+import { writing, clientFiles } from "../../backup/files/local-files.ts";
 
 const GIT_IGNORE = ".gitignore";
 

@@ -3,7 +3,7 @@ import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
-import { clientFiles, writing } from "../files/local-files.ts";
+import { clientFiles, writing } from "../../backup/files/local-files.ts";
 
 /** A plan of up to this size needs no disk, so it also works in a container with a read-only root. */
 const MEMORY_BYTES = 16 * 1024 * 1024;

@@ -3,7 +3,7 @@ import type { Narrator } from "../../base/text/progress.ts";
 import { includesKey } from "../../store/key-range.ts";
 import { isOwnKey } from "../../store/own-keys.ts";
 import type { StoreState } from "../../store/store-state.ts";
-import { readBackup } from "../archive/backup-location.ts";
+import { readBackup } from "../../backup/archive/backup-location.ts";
 import { WriteLog, type Writes } from "./write-log.ts";
 
 export interface WritesRequest {

@@ -1,7 +1,7 @@
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
 import { startCluster } from "../../../src/local/testing/index.ts";
-import { end, startArchiver, withArchiving } from "../archiver/archiving.ts";
+import { end, startArchiver, withArchiving } from "../../backup/archiver/archiving.ts";
 import { Person } from "./person.ts";
 
 it("reverts to a time in the archive, and refuses the archive of another cluster", () =>

@@ -7,7 +7,7 @@ import { shellWord } from "../../../src/base/text/printable.ts";
 import type { Entry } from "../../../src/index.ts";
 import { startCluster } from "../../../src/local/testing/index.ts";
 import { freePorts } from "../../harness/free-ports.ts";
-import { end } from "../archiver/archiving.ts";
+import { end } from "../../backup/archiver/archiving.ts";
 import { holdRecipes } from "../../console/recipes.ts";
 import { ca, FILES, secret, SecureCluster } from "../../security/access/secure-cluster.ts";
 import { Person, undoLines } from "./person.ts";

@@ -5,7 +5,7 @@ import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { badRequest, boolean, integer, object } from "../../base/input/checks.ts";
 import { type End, endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
-import { reading, writeParts, writing, clientFiles } from "../files/local-files.ts";
+import { reading, writeParts, writing, clientFiles } from "../../backup/files/local-files.ts";
 import { compareKeys } from "../../store/key-range.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
 

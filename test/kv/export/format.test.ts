@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
-import { endLine, pairLine, readExport } from "../../../src/backup/export/format.ts";
+import { endLine, pairLine, readExport } from "../../../src/kv/export/format.ts";
 import { SAVED_AS } from "../../base/input/saved-as.ts";
 
 const PAIRS = [
