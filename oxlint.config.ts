@@ -23,9 +23,10 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   page: "paxos-made-simple paxos simulation",
   console: "base paxos engine store api server client",
   local: "base net security paxos engine api server client page console",
-  controller: "base net security paxos engine store api client backup kv etcd local",
-  chaos: "base paxos engine api client simulation local controller",
-  cli: "base net security paxos engine store api server client backup kv etcd replica console local controller chaos",
+  controller: "base net security paxos engine store api client backup kv etcd",
+  kubernetes: "base security paxos engine api backup kv local controller",
+  chaos: "base paxos engine api client simulation local controller kubernetes",
+  cli: "base net security paxos engine store api server client backup kv etcd replica console local controller kubernetes chaos",
 };
 
 /** The layers of `src/engine/member`, the lowest first. Each directory or file may import only those before it. */

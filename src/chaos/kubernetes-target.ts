@@ -7,7 +7,7 @@ import type { Place } from "../controller/kube/resources.ts";
 import { DATA_CLAIM, namesOf } from "../controller/resource/names.ts";
 import { type Condition, KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
 import type { LocalNode } from "../local/local-node.ts";
-import type { PodNodes } from "../controller/pods/pod-nodes.ts";
+import type { PodNodes } from "../kubernetes/pod-nodes.ts";
 import type { Method, Target } from "./target.ts";
 
 /** How long a drained node stays cordoned. The member stops meanwhile, and its next pod looks for another node. */

@@ -1,4 +1,4 @@
-import type { KubernetesFlags } from "../controller/pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../kubernetes/connect-to-pods.ts";
 
 /** The whole history of a run is checked in memory. An hour has about a million requests. */
 export const MAX_SECONDS = 3_600;

@@ -56,7 +56,7 @@ export async function runSession(flags: ChaosFlags): Promise<number> {
 
 async function openTarget({ kubernetes, ...flags }: ChaosFlags): Promise<Target> {
   if (kubernetes === undefined) return localTarget();
-  const { connectToPods } = await import("../controller/pods/connect-to-pods.ts");
+  const { connectToPods } = await import("../kubernetes/connect-to-pods.ts");
   const { KubernetesTarget } = await import("../chaos/kubernetes-target.ts");
   return new KubernetesTarget(await connectToPods({ ...flags, kubernetes }));
 }

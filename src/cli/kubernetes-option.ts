@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import type { KubernetesFlags } from "../controller/pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../kubernetes/connect-to-pods.ts";
 import { takesEndpoint } from "./early-endpoint.ts";
 import type { EndpointFlags } from "./shared-options.ts";
 import { parseKubernetesName } from "./value-parsers.ts";
@@ -50,7 +50,7 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
     if (!isTunneled) command.error(`error: '${command.name()}' does not work with --kubernetes`);
     if (["cli", "early"].includes(command.getOptionValueSource("endpoint") ?? ""))
       command.error("error: give either --kubernetes or --endpoint, not both");
-    const { connectToPods, endpointsOf } = await import("../controller/pods/connect-to-pods.ts");
+    const { connectToPods, endpointsOf } = await import("../kubernetes/connect-to-pods.ts");
     const nodes = await connectToPods({ ...flags, kubernetes });
     finished?.addEventListener("abort", () => nodes.close());
     command.setOptionValueWithSource("endpoint", endpointsOf(nodes), "kubernetes");

@@ -2,8 +2,8 @@
 import { type Command, Option } from "commander";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
-import type { KubernetesFlags } from "../controller/pods/connect-to-pods.ts";
-import type { Request } from "../controller/pods/recovery/plan-recovery.ts";
+import type { KubernetesFlags } from "../kubernetes/connect-to-pods.ts";
+import type { Request } from "../kubernetes/recovery/plan-recovery.ts";
 import { kubeconfigOptions } from "./kubernetes-option.ts";
 import { narrator } from "./progress.ts";
 import { agrees, confirm } from "./question.ts";
@@ -46,7 +46,7 @@ export function orOnKubernetes(command: Command, ...own: readonly Option[]): Com
 }
 
 export async function replaceOnKubernetes(request: Request & RecoveryFlags): Promise<void> {
-  const { replaceState } = await import("../controller/pods/recovery/replace-state.ts");
+  const { replaceState } = await import("../kubernetes/recovery/replace-state.ts");
   await replaceState(request, {
     ...narrator,
     say: (line) => narrator.say(printable(line)),

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { shellLine } from "../console/commands.ts";
 import { programAnywhere } from "../local/dev/program-anywhere.ts";
-import type { KubernetesFlags } from "../controller/pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../kubernetes/connect-to-pods.ts";
 import { withKubernetesOptions } from "./kubernetes-option.ts";
 import { parseKubernetesName } from "./value-parsers.ts";
 
@@ -16,9 +16,9 @@ export function viewCommand(): Command {
 async function view({ kubernetes, ...flags }: Partial<KubernetesFlags>, command: Command): Promise<void> {
   // Require --kubernetes by hand, because commander's check would miss it in `synod --kubernetes NAME view`.
   if (kubernetes === undefined) command.error("error: required option '--kubernetes <name>' not specified");
-  const { connectToPods } = await import("../controller/pods/connect-to-pods.ts");
+  const { connectToPods } = await import("../kubernetes/connect-to-pods.ts");
   const { serveLive } = await import("../local/dev/live-server.ts");
-  const { POD_ACTIONS } = await import("../controller/pods/pod-nodes.ts");
+  const { POD_ACTIONS } = await import("../kubernetes/pod-nodes.ts");
   const nodes = await connectToPods({ ...flags, kubernetes });
   const account = flags.serviceAccount === undefined ? [] : ["--service-account", flags.serviceAccount];
   const target = ["--kubernetes", kubernetes, "--context", nodes.context, "-n", nodes.namespace, ...account];

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { KubernetesTarget } from "../../src/chaos/kubernetes-target.ts";
-import type { PodNodes } from "../../src/controller/pods/pod-nodes.ts";
+import type { PodNodes } from "../../src/kubernetes/pod-nodes.ts";
 
 /** The findings about a degraded cluster with one pod. Findings can fail a run, and an error cannot. */
 function findings(reason: string, ready: "True" | "False"): Promise<readonly string[]> {

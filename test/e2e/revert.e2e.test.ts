@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { encodeKeys } from "../../src/kv/revert/key-file.ts";
-import { archivedKeys } from "../../src/controller/pods/archived-keys.ts";
+import { archivedKeys } from "../../src/kubernetes/archived-keys.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { Person, undoLines } from "../kv/revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";

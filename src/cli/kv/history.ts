@@ -8,7 +8,7 @@ import type { ArchivedWrites, WritesRequest } from "../../kv/revert/archived-wri
 import { recentChanges, survivingWrites } from "../../kv/revert/recent-changes.ts";
 import { reachOf } from "../../kv/revert/revision-at.ts";
 import { type LoggedWrite, selectWrites } from "../../kv/revert/write-log.ts";
-import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../../kubernetes/connect-to-pods.ts";
 import { connectRaw } from "../connect.ts";
 import { writeOutput } from "../output.ts";
 import { narrator, withProgress } from "../progress.ts";
@@ -96,7 +96,7 @@ async function fromArchive(
   if (archive !== undefined)
     return (await import("../../kv/revert/archived-writes.ts")).archivedWrites(archive, request, narrator);
   if (kubernetes === undefined || since === undefined) return null;
-  const { writesInJob } = await import("../../controller/pods/archived-keys.ts");
+  const { writesInJob } = await import("../../kubernetes/archived-keys.ts");
   const job = { ...flags, kubernetes, prefix: request.prefix, say: narrator.say };
   return withProgress("reading the archive", (report) => writesInJob(job, request, report));
 }

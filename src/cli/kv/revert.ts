@@ -15,7 +15,7 @@ import { type Keys, readKeys, saveKeys, type Source } from "../../kv/revert/key-
 import { RevertDirectory } from "../../kv/revert/revert-directory.ts";
 import { keysInCluster, savePast } from "../../kv/revert/read-past-keys.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
-import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../../kubernetes/connect-to-pods.ts";
 import { collectUnderPressure } from "../../server/process/gc-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 import { includesKey } from "../../store/key-range.ts";
@@ -57,7 +57,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
     const inJob =
       kubernetes === undefined
         ? undefined
-        : (await import("../../controller/pods/archived-keys.ts")).archivedKeys.bind(null, {
+        : (await import("../../kubernetes/archived-keys.ts")).archivedKeys.bind(null, {
             ...flags,
             kubernetes,
             prefix,

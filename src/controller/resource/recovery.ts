@@ -9,8 +9,7 @@ import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.
 export const RECOVERY_ANNOTATION = "synod.dev/recovery";
 
 /**
- * A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see
- * `src/controller/pods/recovery`.
+ * A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see `src/kubernetes/recovery`.
  */
 export interface Recovery {
   /** The PaxosCluster's uid, so that a copied annotation has no effect. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { requireController } from "../../../src/controller/pods/target.ts";
+import { requireController } from "../../../src/kubernetes/target.ts";
 import { claim, configuration, later, member, observe, pod, voter } from "./observation.ts";
 import { ROLL_OUTS } from "./roll-outs.ts";
 

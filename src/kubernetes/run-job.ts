@@ -1,13 +1,13 @@
 import type { V1Job, V1Pod, V1PodTemplateSpec } from "@kubernetes/client-node";
-import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
-import type { ErrorCode } from "../../base/errors/table.ts";
-import { unpackMessage } from "../../base/system/termination-message.ts";
-import type { Report } from "../../base/text/progress.ts";
-import { isOutcome } from "../kube/kube-error.ts";
-import { objectLabels } from "../manifests/labels.ts";
-import { taskJob, type Work } from "../manifests/task-job.ts";
-import { withVolumeCure } from "../plan/volume-advice.ts";
-import { outcomeOf } from "../reconcile/observe-backup-pods.ts";
+import { asSentence, SynodError } from "../base/errors/synod-error.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
+import { unpackMessage } from "../base/system/termination-message.ts";
+import type { Report } from "../base/text/progress.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
+import { objectLabels } from "../controller/manifests/labels.ts";
+import { taskJob, type Work } from "../controller/manifests/task-job.ts";
+import { withVolumeCure } from "../controller/plan/volume-advice.ts";
+import { outcomeOf } from "../controller/reconcile/observe-backup-pods.ts";
 import { STEP_MS, type Target } from "./target.ts";
 
 /**

@@ -1,21 +1,21 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KubeConfig, KubernetesObject, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { badRequest } from "../../base/input/checks.ts";
-import { systemClock } from "../../base/system/system-clock.ts";
-import { printable } from "../../base/text/printable.ts";
-import type { Report } from "../../base/text/progress.ts";
-import { pause } from "../../base/time/clock.ts";
-import { KubeClient } from "../kube/client.ts";
-import { isOutcome } from "../kube/kube-error.ts";
-import type { Kind, Place } from "../kube/resources.ts";
-import { textOf } from "../manifests/labels.ts";
-import type { ObservedClaim } from "../plan/observed.ts";
-import { observeClaim } from "../reconcile/observe-objects.ts";
-import { KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
-import { type Recovery, RECOVERY_ANNOTATION, recoveryOf } from "../resource/recovery.ts";
-import { repeatCommand } from "../plan/disaster-commands.ts";
-import { connectionFromEnvironment } from "../kube/kube-config.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { printable } from "../base/text/printable.ts";
+import type { Report } from "../base/text/progress.ts";
+import { pause } from "../base/time/clock.ts";
+import { KubeClient } from "../controller/kube/client.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
+import type { Kind, Place } from "../controller/kube/resources.ts";
+import { textOf } from "../controller/manifests/labels.ts";
+import type { ObservedClaim } from "../controller/plan/observed.ts";
+import { observeClaim } from "../controller/reconcile/observe-objects.ts";
+import { KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
+import { type Recovery, RECOVERY_ANNOTATION, recoveryOf } from "../controller/resource/recovery.ts";
+import { repeatCommand } from "../controller/plan/disaster-commands.ts";
+import { connectionFromEnvironment } from "../controller/kube/kube-config.ts";
 import type { KubernetesFlags } from "./connect-to-pods.ts";
 
 /** The pause between two checks while a command waits for Kubernetes. */

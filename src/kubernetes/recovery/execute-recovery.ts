@@ -1,11 +1,11 @@
 import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from "@kubernetes/client-node";
-import type { Progress } from "../../../base/text/progress.ts";
-import { keptMetadata, protection } from "../../manifests/kept-objects.ts";
-import { backupLabels, memberLabels } from "../../manifests/labels.ts";
-import { firstClaim } from "../../manifests/restore-job.ts";
-import { DATA_CLAIM, namesOf, podName } from "../../resource/names.ts";
-import type { PaxosCluster } from "../../resource/paxos-cluster.ts";
-import type { Recovery } from "../../resource/recovery.ts";
+import type { Progress } from "../../base/text/progress.ts";
+import { keptMetadata, protection } from "../../controller/manifests/kept-objects.ts";
+import { backupLabels, memberLabels } from "../../controller/manifests/labels.ts";
+import { firstClaim } from "../../controller/manifests/restore-job.ts";
+import { DATA_CLAIM, namesOf, podName } from "../../controller/resource/names.ts";
+import type { PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
+import type { Recovery } from "../../controller/resource/recovery.ts";
 import { deleteJobs, JOB_LABEL } from "../run-job.ts";
 import { replaceVolume } from "./jobs.ts";
 import type { Target } from "../target.ts";

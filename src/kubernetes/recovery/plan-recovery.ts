@@ -1,18 +1,18 @@
 // The decisions of a recovery, as pure functions. Each refusal is a `SYNOD_ERR_BAD_REQUEST`.
 import { isDeepStrictEqual } from "node:util";
-import { badRequest } from "../../../base/input/checks.ts";
-import { MAX_MEMBERS } from "../../../base/limits.ts";
-import { ordinalsBelow } from "../../plan/cluster-state.ts";
-import { rulesOnKubernetes } from "../../credentials/restored-access.ts";
-import { accessRules, declaredAccess } from "../../resource/access.ts";
-import { podName } from "../../resource/names.ts";
-import type { PaxosCluster, RestoreSpec } from "../../resource/paxos-cluster.ts";
-import { type Recovery, recoveryOf } from "../../resource/recovery.ts";
-import { majorityOf } from "../../../paxos/configuration.ts";
-import type { ArchiveReport, DirectoryReport } from "../../backup-jobs/tasks.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
+import { ordinalsBelow } from "../../controller/plan/cluster-state.ts";
+import { rulesOnKubernetes } from "../../controller/credentials/restored-access.ts";
+import { accessRules, declaredAccess } from "../../controller/resource/access.ts";
+import { podName } from "../../controller/resource/names.ts";
+import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-cluster.ts";
+import { type Recovery, recoveryOf } from "../../controller/resource/recovery.ts";
+import { majorityOf } from "../../paxos/configuration.ts";
+import type { ArchiveReport, DirectoryReport } from "../../controller/backup-jobs/tasks.ts";
 import type { Answer, Inspection, InspectedClaim } from "./inspect-cluster.ts";
-import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
-import { sourceText } from "../../manifests/restore-job.ts";
+import { repeatCommand, restoreAdvice } from "../../controller/plan/disaster-commands.ts";
+import { sourceText } from "../../controller/manifests/restore-job.ts";
 
 /**
  * Repeating a command resumes its recovery. But if that is older than this and its new cluster runs, the command is

@@ -1,12 +1,12 @@
 import type { V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import type { Status } from "../../../api/types.ts";
-import { MEMBER_PORT } from "../../../base/defaults.ts";
-import { tolerate } from "../../kube/kube-error.ts";
-import { PodTunnel } from "../../kube/pod-tunnel.ts";
-import { MemberCalls } from "../../member-api/member-calls.ts";
-import type { Observed, ObservedClaim } from "../../plan/observed.ts";
-import { NodeReader } from "../../reconcile/observe-nodes.ts";
-import { observeObjects } from "../../reconcile/observe-objects.ts";
+import type { Status } from "../../api/types.ts";
+import { MEMBER_PORT } from "../../base/defaults.ts";
+import { tolerate } from "../../controller/kube/kube-error.ts";
+import { PodTunnel } from "../../controller/kube/pod-tunnel.ts";
+import { MemberCalls } from "../../controller/member-api/member-calls.ts";
+import type { Observed, ObservedClaim } from "../../controller/plan/observed.ts";
+import { NodeReader } from "../../controller/reconcile/observe-nodes.ts";
+import { observeObjects } from "../../controller/reconcile/observe-objects.ts";
 import type { Target } from "../target.ts";
 
 export type Answer = Pick<

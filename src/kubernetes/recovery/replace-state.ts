@@ -1,8 +1,8 @@
-import { drawClusterId } from "../../../engine/cluster/cluster-id.ts";
-import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { Narrator } from "../../../base/text/progress.ts";
-import { DATA_MOUNT } from "../../manifests/member-container.ts";
-import type { Recovery } from "../../resource/recovery.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Narrator } from "../../base/text/progress.ts";
+import { DATA_MOUNT } from "../../controller/manifests/member-container.ts";
+import type { Recovery } from "../../controller/resource/recovery.ts";
 import type { KubernetesFlags } from "../connect-to-pods.ts";
 import { executeRecovery } from "./execute-recovery.ts";
 import {

@@ -1,6 +1,6 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import { expect, it } from "vitest";
-import { failureOf } from "../../../src/controller/pods/run-job.ts";
+import { failureOf } from "../../src/kubernetes/run-job.ts";
 
 const onNode = (state: object): object => ({
   spec: { nodeName: "a" },

@@ -1,15 +1,15 @@
 import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { EventEmitter } from "node:events";
-import { MEMBER_PORT } from "../../base/defaults.ts";
-import { pause } from "../../base/time/clock.ts";
-import { compareMemberNames } from "../../paxos/ids.ts";
-import { KubeClient } from "../kube/client.ts";
-import { isOutcome } from "../kube/kube-error.ts";
-import { PodTunnel } from "../kube/pod-tunnel.ts";
-import { selectorText } from "../manifests/labels.ts";
-import type { LocalNode } from "../../local/local-node.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { systemClock } from "../../base/system/system-clock.ts";
+import { MEMBER_PORT } from "../base/defaults.ts";
+import { pause } from "../base/time/clock.ts";
+import { compareMemberNames } from "../paxos/ids.ts";
+import { KubeClient } from "../controller/kube/client.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
+import { PodTunnel } from "../controller/kube/pod-tunnel.ts";
+import { selectorText } from "../controller/manifests/labels.ts";
+import type { LocalNode } from "../local/local-node.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 /** The pause between two reads of the cluster's pods. */
 const POLL_MS = 1_000;

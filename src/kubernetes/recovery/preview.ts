@@ -1,12 +1,12 @@
-import { withoutClusterOption } from "../../../backup/archive/choose-timeline.ts";
-import { KEPT_DIRECTORIES } from "../../../base/defaults.ts";
-import { SynodError } from "../../../base/errors/synod-error.ts";
-import { count } from "../../../base/text/printable.ts";
-import type { Narrator } from "../../../base/text/progress.ts";
-import { isOutcome } from "../../kube/kube-error.ts";
-import { DATA_MOUNT } from "../../manifests/member-container.ts";
-import { podName } from "../../resource/names.ts";
-import type { Recovery } from "../../resource/recovery.ts";
+import { withoutClusterOption } from "../../backup/archive/choose-timeline.ts";
+import { KEPT_DIRECTORIES } from "../../base/defaults.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { count } from "../../base/text/printable.ts";
+import type { Narrator } from "../../base/text/progress.ts";
+import { isOutcome } from "../../controller/kube/kube-error.ts";
+import { DATA_MOUNT } from "../../controller/manifests/member-container.ts";
+import { podName } from "../../controller/resource/names.ts";
+import type { Recovery } from "../../controller/resource/recovery.ts";
 import { allDone } from "./execute-recovery.ts";
 import {
   archiveFor,
@@ -26,8 +26,8 @@ import {
 import { checkArchive, inspectVolume } from "./jobs.ts";
 import type { Inspection } from "./inspect-cluster.ts";
 import { stopped, type Target } from "../target.ts";
-import { recoverCommand, restoreCommand } from "../../plan/disaster-commands.ts";
-import { sourceText } from "../../manifests/restore-job.ts";
+import { recoverCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
+import { sourceText } from "../../controller/manifests/restore-job.ts";
 
 interface Preview extends Narrator {
   readonly target: Target;

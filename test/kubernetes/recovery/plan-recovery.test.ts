@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { accessRules } from "../../../../src/controller/resource/access.ts";
+import { accessRules } from "../../../src/controller/resource/access.ts";
 import {
   archiveFor,
   bestSurvivor,
@@ -14,10 +14,10 @@ import {
   sortVolumes,
   type Survivor,
   unconfirmed,
-} from "../../../../src/controller/pods/recovery/plan-recovery.ts";
-import type { Answer, Inspection } from "../../../../src/controller/pods/recovery/inspect-cluster.ts";
-import { claim, CLUSTER, nodes, observe, pod, voter } from "../../plan/observation.ts";
-import { NEW_CLUSTER, resource, withRecovery } from "../../plan/resource.ts";
+} from "../../../src/kubernetes/recovery/plan-recovery.ts";
+import type { Answer, Inspection } from "../../../src/kubernetes/recovery/inspect-cluster.ts";
+import { claim, CLUSTER, nodes, observe, pod, voter } from "../../controller/plan/observation.ts";
+import { NEW_CLUSTER, resource, withRecovery } from "../../controller/plan/resource.ts";
 
 const ALL = [0, 1, 2];
 const RECOVER: Request = { verb: "recover" };

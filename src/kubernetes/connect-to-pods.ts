@@ -1,10 +1,10 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
-import { setDefaultCredentials } from "../../security/credentials/credentials.ts";
-import { KubeClient } from "../kube/client.ts";
-import { connectionFromEnvironment } from "../kube/kube-config.ts";
-import { audienceOf } from "../resource/access.ts";
-import { clientHost, namesOf } from "../resource/names.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { setDefaultCredentials } from "../security/credentials/credentials.ts";
+import { KubeClient } from "../controller/kube/client.ts";
+import { connectionFromEnvironment } from "../controller/kube/kube-config.ts";
+import { audienceOf } from "../controller/resource/access.ts";
+import { clientHost, namesOf } from "../controller/resource/names.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { PodNodes } from "./pod-nodes.ts";
 
 /** The lifetime of the ServiceAccount token: the shortest that Kubernetes allows. */
