@@ -119,11 +119,6 @@ const UNDOCUMENTED_PROPERTIES = [
 
 const UNFIT_IN_NODE = [
   { name: "fetch", message: "It can go through a proxy. Use security/credentials/authenticated-fetch.ts." },
-  // Their types come with those of `using`.
-  ...["DisposableStack", "AsyncDisposableStack", "SuppressedError"].map((name) => ({
-    name,
-    message: "Node.js 22 lacks it.",
-  })),
 ];
 
 const TESTS = {

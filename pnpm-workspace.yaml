@@ -1,10 +1,3 @@
-# pnpm must be told about each install script. The `node` package fetches its binary by one, and bcrypt brings its own.
-packages:
-  - .
-# pnpm 11 and later
+# pnpm must be told about each install script. bcrypt needs none, because it brings its binaries.
 allowBuilds:
   bcrypt: false
-  node: true
-# pnpm 10
-onlyBuiltDependencies:
-  - node

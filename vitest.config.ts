@@ -57,9 +57,6 @@ const alone = [
   "test/{package/start-up,replica/simulate/seeds}.long.test.ts",
 ];
 
-/** The tests also run on the oldest Node.js, which cannot parse `using`. */
-const oxc = { target: `node${process.versions.node}` };
-
 // Tests on real processes share the machine with what they start, so they run after the others, two files at a time.
 export default defineConfig({
   test: {
@@ -77,6 +74,6 @@ export default defineConfig({
       { ...common, name: "process", include: processes, exclude: [...long, ...endToEnd], maxWorkers: 2 },
       { ...withTools, name: "long", include: long, exclude: alone, maxWorkers: 2 },
       { ...withTools, name: "long-alone", include: alone, maxWorkers: 1 },
-    ].map((project, groupOrder) => ({ oxc, test: { ...project, sequence: { groupOrder } } })),
+    ].map((project, groupOrder) => ({ test: { ...project, sequence: { groupOrder } } })),
   },
 });

@@ -1,5 +1,4 @@
 // Scripts in package.json load this file first, to stop with advice where they cannot work. It runs on any Node.js.
-import { existsSync } from "node:fs";
 
 function fail(advice) {
   console.error(advice);
@@ -9,8 +8,5 @@ function fail(advice) {
 // The tests and most tools start members or POSIX programs.
 if (process.platform === "win32")
   fail("This script does not run on Windows itself. Run it in WSL 2 (`wsl --install`), in a clone of its own.");
-// The package `node` gets its binary from an install script.
-if (process.env.npm_lifecycle_event?.startsWith("test") && !existsSync("node_modules/.bin/node"))
-  fail("The tests need the clone's own Node.js. Run `npm install --ignore-scripts=false` first.");
 // The demo is plain JavaScript without dependencies.
 if (process.env.npm_lifecycle_event !== "demo") await import("./installed.mjs");

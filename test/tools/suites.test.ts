@@ -20,7 +20,8 @@ it("CI accepts a test that kind cannot run, and no other skipped test", () =>
         test("route", () => {});
       });`;
     writeFileSync(join(directory, "a.test.js"), tests);
-    const vitest = '"$0" node_modules/vitest/vitest.mjs run --root "$1" --globals --reporter=json';
+    const vitest =
+      'SYNOD_E2E_CLUSTER=kind "$0" node_modules/vitest/vitest.mjs run --root "$1" --globals --reporter=json';
     const command = [
       "sh",
       "-c",
@@ -28,7 +29,7 @@ it("CI accepts a test that kind cannot run, and no other skipped test", () =>
       process.execPath,
       directory,
     ] as const;
-    expect(await runSuite({ name: "a", command, env: { SYNOD_E2E_CLUSTER: "kind" } }, true)).toMatchObject({
+    expect(await runSuite({ name: "a", command }, true)).toMatchObject({
       failed: [expect.stringContaining("tool\nIt was skipped")],
       skipped: [expect.stringContaining("kind route")],
     });

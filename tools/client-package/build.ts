@@ -37,7 +37,7 @@ const MANIFEST = {
   },
   dependencies: { [WS_ALIAS]: `npm:ws@${synod.dependencies.ws}` },
   engines: {
-    node: `${tested("node20")} || ${synod.engines.node}`,
+    node: synod.engines.node,
     bun: tested("bun"),
   },
 };
@@ -66,7 +66,7 @@ async function writeCode(outDir: string): Promise<void> {
     ssr: { noExternal: true },
     build: {
       ssr: "src/index.ts",
-      target: "node20",
+      target: "node26",
       outDir,
       rolldownOptions: {
         external: ["ws"],

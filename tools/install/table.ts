@@ -1,5 +1,3 @@
-import synod from "../../package.json" with { type: "json" };
-
 export type Tool =
   | {
       readonly from: "conda-forge";
@@ -20,9 +18,6 @@ const ETCD = { from: "go", version: "v3.7.5" } as const;
 /** The module version of Prometheus 3.13.5. The tags leave out the libraries of all cloud providers. */
 const PROMETHEUS = { from: "go", version: "v0.313.5", tags: "remove_all_sd,enable_kubernetes_sd" } as const;
 
-/** The tests run the oldest release that the packages promise. */
-const oldestNode = (major: number): string => synod.engines.node.match(`\\^(${major}[\\d.]+)`)?.[1] as string;
-
 /**
  * The programs that tests, benchmarks and releases need, each with its package. Go 1.27 and Maven 3.10 must be on PATH:
  * conda-forge has only older releases.
@@ -42,10 +37,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   minikube: { from: "conda-forge", name: "minikube", version: "1.38.1" },
   minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },
   nginx: { from: "conda-forge", name: "nginx", version: "1.31.1" },
+  // A Node.js that synod refuses with a message.
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
-  node22: { from: "conda-forge", name: "nodejs", version: oldestNode(22), renames: "node" },
-  node24: { from: "conda-forge", name: "nodejs", version: oldestNode(24), renames: "node" },
-  node26: { from: "conda-forge", name: "nodejs", version: oldestNode(26), renames: "node" },
   pnpm: { from: "npm", name: `@pnpm/exe.${PLATFORM}`, version: "12.31.0", file: "pnpm" },
   // The tests of python-etcd3 need packages that newer versions cannot run.
   "python3.11": { from: "conda-forge", name: "python", version: "3.11.14" },

@@ -21,12 +21,12 @@ const messageOf = (text: string): string => text.replace(/\n {4}at [^]*/, "").sl
  * CI must run the same tests every time, so with `ci` a skipped test is a failure too, unless it needs something that
  * the Kubernetes cluster never has.
  */
-export function runSuite({ name, command, env }: Suite, ci: boolean): Promise<Result> {
+export function runSuite({ name, command }: Suite, ci: boolean): Promise<Result> {
   return inTemporaryDirectory(async (directory) => {
     const report = join(directory, "report.json");
     const begunMs = performance.now();
     const [program, ...args] = command;
-    const options = { cwd: ROOT, env: { ...process.env, ...env, SYNOD_TEST_REPORT: report } };
+    const options = { cwd: ROOT, env: { ...process.env, SYNOD_TEST_REPORT: report } };
     const { status } = spawnSync(program, args, { ...options, stdio: "inherit" });
     const files = existsSync(report) ? (JSON.parse(readFileSync(report, "utf8")) as JsonTestResults).testResults : [];
     const { passed, failed, skipped } = count(files, ci);

@@ -1,12 +1,10 @@
 import { globSync } from "node:fs";
-import { pathWithTools } from "../install/path.ts";
 import { ROOT } from "../programs.ts";
 
 /** Tests that one command runs. The command writes vitest's JSON report to the file SYNOD_TEST_REPORT. */
 export interface Suite {
   readonly name: string;
   readonly command: readonly [string, ...string[]];
-  readonly env?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -63,7 +61,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
-  long("node", "package/{oldest-node,job-queue}"),
+  long("package", "package/job-queue"),
   long("age", "age/restart"),
   // `page/page` occupies one of the two workers for as long as the other three files take together.
   long("page-archive", "page/{page,live}", "backup/lifetime", "kv/revert/revert"),
@@ -89,28 +87,10 @@ export const CI_SUITES: readonly Suite[] = [
 
 const DIRECTORIES = new Set(files("test/**/*.long.test.ts").map((file) => file.split("/")[1] as string));
 
-const ON_REAL_PROCESSES = files(
-  "test/**/*.process{,.long}.test.ts",
-  "test/{process,replica,examples}/*.test.ts",
-  "test/security/certificates/tls-settings.test.ts",
-  "test/package/{replica,installed}.long.test.ts",
-  "test/{net/{grpc/*,memory-accounting/http-server,listener/*},engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
-);
-
-/** Tests start the bundle with the Node.js that runs them. */
-const onNode = (name: string): Suite => ({
-  name,
-  command: [name, "node_modules/vitest/vitest.mjs", "run", ...ON_REAL_PROCESSES],
-  env: { PATH: pathWithTools() },
-});
-
 /** The third tier. The long tests of each directory in `test` are a suite, so none can be forgotten. */
 export const ALL_SUITES: readonly Suite[] = [
   QUICK,
   ...[...DIRECTORIES].map((directory) => long(directory, `${directory}/**/*`)),
-  onNode("node22"),
-  onNode("node24"),
-  onNode("node26"),
   { name: "conformance", command: [...CONFORMANCE, "--jobs=2"] },
   { name: "kubernetes", command: KUBERNETES },
 ];
