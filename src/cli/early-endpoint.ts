@@ -1,4 +1,4 @@
-import { type Command, Option } from "commander";
+import { Command, Option } from "commander";
 import { parseEndpoints } from "./value-parsers.ts";
 
 const NAME = "endpoint";
@@ -20,4 +20,12 @@ export function acceptEarlyEndpoint(group: Command): void {
     if (!takesEndpoint(command)) command.error(`error: '${command.name()}' has no option --${NAME}`);
     command.setOptionValueWithSource(NAME, given, "early");
   });
+}
+
+/**
+ * The name of the subcommand in the arguments of a group, such as `get` in `--endpoint 10.0.0.1 get greeting`. It
+ * leaves a missing or invalid URL for the group to report.
+ */
+export function subcommandIn(args: string[]): string | undefined {
+  return new Command().option(`--${NAME} [url]`).passThroughOptions().parseOptions(args).operands[0];
 }

@@ -4,7 +4,6 @@ import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
 import { parseClusterId, parseSince, parseTimelineId, timeOption, withPoint } from "./restore-point.ts";
 import { requireDirectoryPrefix, withEndpoint } from "./shared-options.ts";
-import { wantedOrAll } from "./root-command.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
 const TRANSACTION_HELP = `
@@ -94,11 +93,13 @@ const SUBCOMMANDS: Readonly<Record<string, () => Command>> = {
   revert: () => revertCommand(),
 };
 
-export function kvCommand(wanted?: string): Command {
+/** Builds only the subcommand `wanted`. Without such a subcommand it builds all, for the help and for suggestions. */
+export function kvCommand(wanted = ""): Command {
   const kv = new Command("kv")
     .description("read, write, list, export, import, apply and revert keys")
     .addHelpText("afterAll", EXIT_CODES_HELP);
-  for (const [, build] of wantedOrAll(Object.entries(SUBCOMMANDS), wanted)) kv.addCommand(build());
+  const buildsAll = !Object.hasOwn(SUBCOMMANDS, wanted);
+  for (const [name, build] of Object.entries(SUBCOMMANDS)) if (buildsAll || name === wanted) kv.addCommand(build());
   return kv;
 }
 

@@ -6,7 +6,6 @@ import { useCredentials } from "./credentials.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { acceptKubernetes, withCluster } from "./kubernetes-option.ts";
 import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
-import { requireCommandPlatform } from "./windows.ts";
 
 const EXAMPLES = `
 Example: start a local cluster
@@ -18,15 +17,22 @@ Example: in another terminal, write a key, read it back, and see which member le
   synod status
 `;
 
+interface RootOptions {
+  /** Aborts when the command has finished. */
+  readonly finished?: AbortSignal | undefined;
+  /** Throws if a command cannot run on this platform. It comes before all other checks. */
+  readonly requirePlatform?: (command: Command) => void;
+}
+
 /** The command `synod` with these subcommands. It prints usage errors, and then throws them as commander errors. */
-export function rootCommand(commands: readonly Command[], finished?: AbortSignal): Command {
+export function rootCommand(commands: readonly Command[], { finished, requirePlatform }: RootOptions = {}): Command {
   const program = new Command("synod")
     .description("a replicated key-value store: linearizable, durable, agreed by Paxos")
     .version(VERSION, "-V, --version", "print the version")
     .addHelpText("after", EXAMPLES);
   for (const command of commands) program.addCommand(command);
   program.commandsGroup("Help:");
-  program.hook("preAction", (_program, command) => requireCommandPlatform(command));
+  program.hook("preAction", (_program, command) => requirePlatform?.(command));
   program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));
   program.hook("preAction", (_program, command) => {
     if (command.getOptionValue("data") !== undefined) refuseEtcdData(command.opts<Successor>());
@@ -35,15 +41,6 @@ export function rootCommand(commands: readonly Command[], finished?: AbortSignal
   acceptKubernetes(program, finished);
   checkValues(program);
   return program;
-}
-
-/**
- * The row of the command `wanted`, so that only that one is loaded and built. If there is no such command, it returns
- * all rows, for the help and for suggestions.
- */
-export function wantedOrAll<Row extends readonly [string, ...unknown[]]>(rows: Row[], wanted?: string): Row[] {
-  const row = rows.find(([name]) => name === wanted);
-  return row === undefined ? rows : [row];
 }
 
 /** The subcommands that the help lists, without `help` itself. */

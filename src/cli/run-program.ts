@@ -1,17 +1,21 @@
 import http from "node:http";
+import { ignoreHangupUnderNohup } from "../base/system/nohup.ts";
+import { endOnSignalsAsProcess1 } from "./child-command/signals.ts";
+import type { Traits } from "./command-table.ts";
 import { reportFailure } from "./exit-codes.ts";
 import { endWhenOutputFails } from "./output.ts";
-import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
-import { loadProgram } from "./program.ts";
-import { rootCommand } from "./root-command.ts";
+import { forgetEmptyVariables, hasReadableArguments, requireReadableArguments } from "./process-input.ts";
+import { chooseCommand, loadProgram } from "./program.ts";
 
-/** How often `stopWithLauncher` checks that the launcher is alive. */
-const CHECK_MS = 100;
-
-/** Runs the command line, which has these `words` besides its options. */
-export async function runProgram(words: readonly string[], isMember: boolean): Promise<void> {
-  endWhenOutputFails(isMember);
-  stopWithLauncher();
+/** Prepares the process for the command that its arguments name, and runs that command. */
+export async function runProgram(): Promise<void> {
+  const choice = chooseCommand(process.argv.slice(2));
+  if (choice.answer) return choice.answer();
+  const { traits } = choice;
+  await restartIfNeeded(traits);
+  if (!traits.stopsWithTerminal) ignoreHangupUnderNohup();
+  endOnSignalsAsProcess1();
+  endWhenOutputFails(traits.isMember === true);
   // Replace Node's HTTP agent, which uses a proxy under NODE_USE_ENV_PROXY. A corporate proxy can reach neither this
   // machine nor the cluster's network. The variable stays set for commands that synod runs.
   http.globalAgent = new http.Agent();
@@ -20,9 +24,7 @@ export async function runProgram(words: readonly string[], isMember: boolean): P
   const finished = new AbortController();
   try {
     requireReadableArguments(process.argv);
-    const asksVersion = ["--version", "-V"].includes(process.argv[2] ?? "");
-    const program = asksVersion ? rootCommand([]) : (await loadProgram(words))(finished.signal);
-    await program.parseAsync(process.argv);
+    await (await loadProgram(choice))(finished.signal).parseAsync(process.argv);
   } catch (error) {
     process.exitCode = reportFailure(error);
   } finally {
@@ -30,17 +32,13 @@ export async function runProgram(words: readonly string[], isMember: boolean): P
   }
 }
 
-/**
- * Stops this process when bin/synod.mjs dies, which is its parent if the user's Node.js was too old. It polls the
- * parent's pid, because an IPC channel would be closed when `sizeHeap` re-executes Node.js.
- */
-function stopWithLauncher(): void {
-  const launcher = process.env["SYNOD_LAUNCHER_PID"];
-  if (launcher === undefined) return;
-  delete process.env["SYNOD_LAUNCHER_PID"];
-  const timer = setInterval(() => {
-    if (process.ppid === Number(launcher)) return;
-    clearInterval(timer);
-    process.kill(process.pid, "SIGTERM");
-  }, CHECK_MS).unref();
+/** Replaces the process with a Node.js that has the flags for these traits. Call it before anything is opened or read. */
+async function restartIfNeeded(traits: Traits): Promise<void> {
+  if (!traits.isMember && !traits.limitsYoungGeneration && !traits.collectsGarbage) return;
+  // Restart only if all arguments are UTF-8, because the new process could no longer detect invalid bytes.
+  if (!hasReadableArguments(process.argv)) return;
+  const { limitYoungGeneration, restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
+  if (traits.isMember) sizeHeap(traits.memoryVariable);
+  else if (traits.limitsYoungGeneration) limitYoungGeneration();
+  else restartWith();
 }

@@ -24,13 +24,14 @@ export const NODE_FLAGS = ["--expose-gc", "--disable-warning=ExperimentalWarning
 export const COMPILE_FLAGS = ["--no-lazy", "--no-flush-bytecode"] as const;
 
 /**
- * Restarts a member with the heap that its memory plan needs, following `--memory-mib` in its arguments. If the process
- * cannot be restarted, it keeps its heap, and `planProcessMemory` fits the quota to that.
+ * Restarts a member with the heap that its memory plan needs, following `--memory-mib` in its arguments, or else the
+ * variable `memoryVariable`. If the process cannot be restarted, it keeps its heap, and `planProcessMemory` fits the
+ * quota to that.
  */
-export function sizeHeap(): void {
+export function sizeHeap(memoryVariable?: string): void {
   const args = process.argv.slice(1);
   const options = { "memory-mib": { type: "string" } } as const;
-  const variable = args[1] === "etcd" ? process.env["ETCD_MEMORY_MIB"] || undefined : undefined;
+  const variable = (memoryVariable && process.env[memoryVariable]) || undefined;
   const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"] ?? variable);
   const processBytes = Number.isSafeInteger(mib) && mib <= MAX_MEMORY_MIB ? mib * MIB : availableBytes();
   restartWith([...heapFlags(processBytes, givenFlags()), ...COMPILE_FLAGS]);

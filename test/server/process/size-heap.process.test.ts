@@ -42,18 +42,25 @@ function starts(line: string, flags: string[] = [], env: Record<string, string> 
   return String(stderr).trim().split("\n");
 }
 
-it.each(["node", "etcd", "dev", "backup run", "--endpoint a:1 backup save", "--context=a kv -n a revert"])(
-  "`synod %s` restarts once to get `gc`",
-  (line) => expect(starts(line)).toEqual(["gc=false", "gc=true"]),
-);
+it.each([
+  "node",
+  "etcd",
+  "fork export",
+  "backup run",
+  "--endpoint a:1 backup save",
+  "--context=a -n a kv --endpoint a:1 revert",
+])("`synod %s` restarts once to get `gc`", (line) => expect(starts(line)).toEqual(["gc=false", "gc=true"]));
 
 it("a member gets `gc` also if the user has sized its whole heap", () => {
   expect(starts("node", heapFlags(512 * MIB, ""))).toEqual(["gc=false", "gc=true"]);
 });
 
-it.each(["kv get backup", "--context backup status"])("`synod %s` does not restart", (line) => {
-  expect(starts(line)).toEqual(["gc=false"]);
-});
+it.each(["kv get backup", "kv --endpoint revert get", "--context backup status", "dev", "import"])(
+  "`synod %s` does not restart",
+  (line) => {
+    expect(starts(line)).toEqual(["gc=false"]);
+  },
+);
 
 it("a command does not restart if a variable names an inherited descriptor", () => {
   expect(starts("backup save", [], { KUBECONFIG: "/dev/fd/3" })).toEqual(["gc=false"]);
