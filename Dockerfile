@@ -27,24 +27,23 @@ WORKDIR /opt/synod
 COPY package.json package-lock.json ./
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
   NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --ignore-scripts --no-audit --no-fund
-COPY build.mjs tsconfig.json tsconfig.build.json ./
-COPY tools/bundle ./tools/bundle
+COPY tsconfig.json tsconfig.build.json ./
 COPY src ./src
 COPY docs/explanation/multi-paxos.md ./docs/explanation/
 COPY docs/lessons ./docs/lessons
 COPY docs/missions ./docs/missions
 COPY docs/talk ./docs/talk
 COPY docs/scenarios ./docs/scenarios
-COPY tools/plants ./tools/plants
+COPY tools ./tools
 # Types are for people who build with the library; nobody does in a container.
-RUN node build.mjs && rm -r dist/types dist/.sources
+RUN node tools/build.ts && rm -r dist/types dist/.sources
 
 FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod
 COPY package.json package-lock.json ./
 # The bundle contains most dependencies, so this stage installs only the others.
-COPY tools/bundle/externals.mjs /tmp/
-RUN node -p 'JSON.stringify(require("/tmp/externals.mjs").shippedManifest(require("./package.json")), null, 2)' > /tmp/package.json \
+COPY tools/bundle/externals.ts /tmp/
+RUN node -p 'JSON.stringify(require("/tmp/externals.ts").shippedManifest(require("./package.json")), null, 2)' > /tmp/package.json \
   && mv /tmp/package.json .
 # No package of synod needs its install script. Two thirds of what is installed are types, source maps, tests and
 # documentation, so these are deleted. Licenses stay.

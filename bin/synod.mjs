@@ -30,7 +30,7 @@ function refreshBundle() {
   if (require(join(directory, "sources.cjs")).isFresh()) return;
   // The loaders and agents of this command are not meant for the bundler.
   const env = Object.assign({}, process.env, { NODE_OPTIONS: "--no-warnings" });
-  const { status } = require("child_process").spawnSync(process.execPath, [join(directory, "main.mjs")], {
+  const { status } = require("child_process").spawnSync(process.execPath, [join(directory, "main.ts")], {
     env,
     stdio: ["ignore", 2, 2],
   });

@@ -43,7 +43,7 @@ async function expectAccessible(page: Page): Promise<void> {
 
 describe.skipIf(!HAS_BROWSER)("the console", () => {
   const open = useBrowser();
-  beforeAll(async () => void (await run(process.execPath, ["src/console/build.mjs"], { cwd: ROOT })));
+  beforeAll(async () => void (await run(process.execPath, ["tools/web/console.ts"], { cwd: ROOT })));
 
   describe("of a local cluster", () => {
     const scratch = new Scratch();

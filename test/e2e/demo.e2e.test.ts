@@ -46,7 +46,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     writeFileSync(join(HOME, "config"), JSON.stringify(config), { mode: 0o600 });
     const create = 'case $1 in create|update-context) mkdir -p ~/.kube && cp ~/config "$KUBECONFIG";; esac';
     const PATH = writeStandIns(HOME, { docker: "", [platform]: create }) + delimiter + process.env["PATH"];
-    const command = [process.execPath, "tools/demo.mjs", platform, "--set", VALUES];
+    const command = [process.execPath, "tools/demo.ts", platform, "--set", VALUES];
     const program = new Program(command, { HOME, PATH }, ROOT);
     scratch.onClean(() => (program.child.kill(), program.ended));
     await program.says(/Ctrl-C/);

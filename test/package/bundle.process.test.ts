@@ -13,8 +13,8 @@ import {
 import { basename, dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
-import { bundle } from "../../tools/bundle/bundle.mjs";
-import { EXTERNALS } from "../../tools/bundle/externals.mjs";
+import { bundle } from "../../tools/bundle/bundle.ts";
+import { EXTERNALS } from "../../tools/bundle/externals.ts";
 import { Program, Scratch } from "../harness/program.ts";
 import { memberProgram } from "../harness/process/separate-members.ts";
 import { ROOT } from "../harness/paths.ts";

@@ -9,7 +9,7 @@ import { ROOT } from "../harness/paths.ts";
 /** Builds the page and the talk for the tests of a file, and returns the URL of one of them. */
 export function useBuilt(file: "page.html" | "talk.html"): string {
   const directory = mkdtempSync(join(tmpdir(), "synod-page-"));
-  beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/build.mjs"), directory]));
+  beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "tools/web/page.ts"), directory]));
   afterAll(() => rmSync(directory, { recursive: true }));
   return pathToFileURL(join(directory, file)).href;
 }

@@ -14,7 +14,7 @@ const documents = ["README.md", "docs/explanation/protocol.md"]
   .map((file) => readFileSync(join(ROOT, file), "utf8"))
   .join("\n");
 
-beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/stills.mjs"), directory]));
+beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "tools/web/drawings.ts"), directory]));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 describe.each(drawings)("the drawing $file", ({ file }) => {

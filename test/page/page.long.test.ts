@@ -29,7 +29,7 @@ const LAST = `lessons/${ONE_SCREEN}`;
 const lessons = [...scriptsIn("docs/lessons").map(([name]) => `lessons/${name}`), LAST];
 
 beforeAll(
-  () => void execFileSync(process.execPath, [join(import.meta.dirname, "../../src/page/build.mjs"), directory]),
+  () => void execFileSync(process.execPath, [join(import.meta.dirname, "../../tools/web/page.ts"), directory]),
 );
 afterAll(() => rmSync(directory, { recursive: true }));
 

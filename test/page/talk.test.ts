@@ -26,7 +26,7 @@ describe("the talk", () => {
   });
 
   it("shows the commands of the demo and the tutorial", () => {
-    const known = (read("tools/demo.mjs") + read("docs/tutorials/kubernetes.md")).replaceAll("${kubectl}", "kubectl");
+    const known = (read("tools/demo.ts") + read("docs/tutorials/kubernetes.md")).replaceAll("${kubectl}", "kubectl");
     const commands = SLIDES.flatMap(({ shown }) => shown.match(/(?<=^\$ ).*/gm) ?? []);
     expect(commands).toHaveLength(3);
     expect(commands.filter((command) => !known.includes(command))).toEqual([]);

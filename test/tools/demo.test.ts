@@ -24,7 +24,7 @@ async function demoIn(HOME: string, tools: Record<string, string>, args: string[
   const PATH = writeStandIns(scratch.directory(), Object.fromEntries(scripts));
   symlinkSync("/bin/sh", join(PATH, "sh"));
   const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
-  const program = new Program([NODE, ...nodeOptions, "tools/demo.mjs", ...args], env, ROOT);
+  const program = new Program([NODE, ...nodeOptions, "tools/demo.ts", ...args], env, ROOT);
   await program.says(/Ctrl-C/).catch(() => {});
   program.child.kill("SIGTERM");
   // This also waits for the port-forwards, which share the script's output.

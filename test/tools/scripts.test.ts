@@ -65,7 +65,7 @@ describe.each([findOldNode() ?? [], process.execPath].flat())("before `npm insta
   let PATH: string;
   beforeAll(() => {
     [cwd, PATH] = [scratch.directory(), scratch.directory()];
-    for (const path of ["package.json", "package-lock.json", "build.mjs", "bin", "tools", "src/paxos-made-simple"])
+    for (const path of ["package.json", "package-lock.json", "bin", "tools", "src/paxos-made-simple"])
       cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
     symlinkSync(node, join(PATH, "node"));
   });

@@ -2,7 +2,7 @@ import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "vite";
 import synod from "../../package.json" with { type: "json" };
-import { writeLicenses } from "../bundle/licenses.mjs";
+import { writeLicenses } from "../bundle/licenses.ts";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";

@@ -2,7 +2,7 @@ import { copyFile, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import lock from "../../package-lock.json" with { type: "json" };
 import synod from "../../package.json" with { type: "json" };
-import { shippedManifest } from "../bundle/externals.mjs";
+import { shippedManifest } from "../bundle/externals.ts";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { packageFile, packageName, type Plan } from "./plan.ts";
 import { writeSbom } from "./sbom.ts";

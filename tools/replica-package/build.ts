@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import synod from "../../package.json" with { type: "json" };
-import { bundle } from "../bundle/bundle.mjs";
+import { bundle } from "../bundle/bundle.ts";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 

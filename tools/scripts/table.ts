@@ -7,15 +7,15 @@ export interface Task {
 }
 
 const OPTIONS = "[-- OPTIONS]";
-const BUNDLE = "node tools/bundle/main.mjs";
-const PAGE = "node src/page/build.mjs";
+const BUNDLE = "node tools/bundle/main.ts";
+const PAGE = "node tools/web/page.ts";
 const SITE = "node tools/site/main.ts";
 
 /** The same sources always give the same files here, so it is safe to run them all. */
 const FROM_SOURCES = {
   reference: { does: "writes the reference pages and openapi.json", steps: ["node tools/reference/main.ts"] },
   limits: { does: "writes the tables of limits", steps: ["node tools/reference/limits.ts"] },
-  drawings: { does: "draws the pictures of scenarios", steps: ["node src/page/stills.mjs"] },
+  drawings: { does: "draws the pictures of scenarios", steps: ["node tools/web/drawings.ts"] },
   dashboards: { does: "writes Grafana's dashboards", steps: ["node tools/dashboards/write.ts"] },
   k8s: { does: "writes the CRD and the plain manifests; needs Helm", steps: ["node tools/k8s/generate.ts"] },
 };
@@ -27,9 +27,9 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     pdf: { does: "prints the talk; needs Chromium", steps: [PAGE, "node tools/print-talk.ts"] },
   },
   build: {
-    "": { does: "builds all of dist", steps: ["node build.mjs"] },
+    "": { does: "builds all of dist", steps: ["node tools/build.ts"] },
     page: { does: "builds only the page and the talk", steps: [PAGE] },
-    console: { does: "builds only the console", steps: ["node src/console/build.mjs"] },
+    console: { does: "builds only the console", steps: ["node tools/web/console.ts"] },
   },
   generate: {
     "": { does: "runs all but film and budgets", steps: Object.values(FROM_SOURCES).flatMap(({ steps }) => steps) },
@@ -84,7 +84,7 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     "": { does: "compares synod with etcd", steps: [BUNDLE, "node bench/run.ts"], takes: OPTIONS },
     features: {
       does: "times each feature at two sizes",
-      steps: ["node build.mjs", "node bench/features/main.ts"],
+      steps: ["node tools/build.ts", "node bench/features/main.ts"],
       takes: "[-- --only PATTERN] [-- --publish]",
     },
     replica: {

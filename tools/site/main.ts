@@ -30,7 +30,7 @@ function stagePages(addresses: Addresses): void {
 function stageLessons(site: string | undefined, base: string): Promise<void> {
   return inTemporaryDirectory(async (directory) => {
     const env = { ...process.env, SYNOD_PAGE_URL: site === undefined ? "" : `${site}/learn/`, SYNOD_DOCS_URL: base };
-    await run(process.execPath, [join(ROOT, "src/page/build.mjs"), directory], { env });
+    await run(process.execPath, [join(ROOT, "tools/web/page.ts"), directory], { env });
     stage("public/learn/index.html", readFileSync(join(directory, "page.html")));
     stage("public/slides/index.html", readFileSync(join(directory, "talk.html")));
   });

@@ -45,7 +45,7 @@ async function checkElection(page: Page, deleteCommand: string): Promise<void> {
 
 addToolsToPath();
 const browser = await chromium.launch({ channel: "chrome" });
-const demo = new Program([process.execPath, "tools/demo.mjs"], {}, ROOT);
+const demo = new Program([process.execPath, "tools/demo.ts"], {}, ROOT);
 try {
   await demo.says(/Ctrl-C/);
   const [, baseURL = "", deleteCommand = ""] = /Dashboard: (\S+)[^]*(kubectl .* delete pod .*)/.exec(demo.output) ?? [];

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderSVG } from "uqr";
 import { runnerImport } from "vite";
+import { ROOT } from "../programs.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
 const PAXOS = readFileSync(join(ROOT, "src/paxos-made-simple/paxos.ts"), "utf8");
 
 const escaped = (text) => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");

@@ -2,11 +2,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { build } from "rolldown";
-import { EXTERNALS } from "./externals.mjs";
+import { EXTERNALS } from "./externals.ts";
 import { lazyModules } from "./lazy-modules.mjs";
-import { licenseFiles } from "./licenses.mjs";
+import { licenseFiles } from "./licenses.ts";
 import { ROOT } from "./sources.cjs";
-import { startChunks } from "./start-chunks.mjs";
+import { startChunks } from "./start-chunks.ts";
 
 const SRC = join(ROOT, "src");
 const { engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));

@@ -1,14 +1,14 @@
 // Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
-// from a member, and load nothing else. `node src/page/build.mjs [DIRECTORY]` writes them, by default to `dist`.
+// from a member, and load nothing else. `node tools/web/page.ts [DIRECTORY]` writes them, by default to `dist`.
 // This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build, normalizePath, runnerImport } from "vite";
-import { writePage } from "../../tools/bundle/licenses.mjs";
-import { slides } from "./talk/slides.mjs";
+import { writePage } from "../bundle/licenses.ts";
+import { ROOT } from "../programs.ts";
+import { slides } from "./slides.ts";
 
-const PAGE = import.meta.dirname;
-const ROOT = join(PAGE, "../..");
+const PAGE = join(ROOT, "src/page");
 const DIRECTORY = process.argv[2] ?? join(ROOT, "dist");
 /** The public URL of the page, or empty if it has none. */
 const ADDRESS = (process.env.SYNOD_PAGE_URL ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");

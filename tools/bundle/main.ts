@@ -36,7 +36,7 @@ function deleteOldChunks() {
 
 async function build() {
   const sources = describeSources();
-  const { bundle } = await import("./bundle.mjs");
+  const { bundle } = await import("./bundle.ts");
   const { exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const entries = Object.values(exports).filter((entry) => typeof entry !== "string");
   const { files } = await bundle(entries, { main: "cli/main.ts" });

@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } f
 
 const STAMP = "dist/.sources";
 const STEPS = [
-  ["tools/bundle/main.mjs"],
+  ["tools/bundle/main.ts"],
   ["node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json"],
-  ["src/page/build.mjs"],
-  ["src/console/build.mjs"],
+  ["tools/web/page.ts"],
+  ["tools/web/console.ts"],
 ];
 
 // npx links the clone into npm's cache, and npm prepares each link. The command refreshes its own bundle.

@@ -2,10 +2,11 @@
 // hashes. This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { join } from "node:path";
 import { build } from "vite";
-import { writePage } from "../../tools/bundle/licenses.mjs";
+import { writePage } from "../bundle/licenses.ts";
+import { ROOT } from "../programs.ts";
 
 const [{ output }] = await build({
-  root: import.meta.dirname,
+  root: join(ROOT, "src/console"),
   configFile: false,
   logLevel: "error",
   define: { "process.env.NODE_ENV": '"production"' },
@@ -22,7 +23,7 @@ const { code, moduleIds } = output.find(({ name }) => name === "main");
 const { source: css } = output.find(({ fileName }) => fileName.endsWith(".css"));
 
 writePage(
-  join(import.meta.dirname, "../../dist/console.html"),
+  join(ROOT, "dist/console.html"),
   `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runnerImport } from "vite";
+import { ROOT } from "../programs.ts";
 
-const PAGE = import.meta.dirname;
-const ROOT = join(PAGE, "../..");
+const PAGE = join(ROOT, "src/page");
 const IMAGES = join(ROOT, "docs/images");
 
 const css = ["styles/tokens.css", "styles/lanes.css", "styles/still.css"]

@@ -1,3 +1,0 @@
-export const EXTERNALS: readonly string[];
-
-export function shippedManifest(manifest: object): object;
