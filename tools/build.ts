@@ -1,5 +1,5 @@
 // Builds all that the package holds: the bundle, its types, the page and the console. npm runs this before it packs,
-// after `npm install` in a clone, and when somebody installs from git. It is plain JavaScript, for any Node.js.
+// after `npm install` in a clone, and when somebody installs from git.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 
@@ -12,7 +12,7 @@ const STEPS = [
 ];
 
 // npx links the clone into npm's cache, and npm prepares each link. The command refreshes its own bundle.
-if (process.env.npm_command === "exec" && process.env.npm_lifecycle_event === "prepare") process.exit(0);
+if (process.env["npm_command"] === "exec" && process.env["npm_lifecycle_event"] === "prepare") process.exit(0);
 if (!existsSync("node_modules/rolldown")) {
   console.error("SYNOD_ERR_BUILD: A clone needs its development dependencies. Run `npm install --include=dev`.");
   process.exit(1);
@@ -26,7 +26,7 @@ for (const step of STEPS) {
   if (status !== 0) process.exit(status ?? 1);
 }
 // A package must not get the files of earlier builds. They go last, because synod may be running from this directory.
-for (const name of readdirSync("dist", { recursive: true })) {
+for (const name of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
   const stats = statSync(`dist/${name}`, { throwIfNoEntry: false });
   if (stats?.isFile() && stats.mtimeMs < began) rmSync(`dist/${name}`);
 }

@@ -1,6 +1,6 @@
-// `npm run demo`: the README's commands for Kubernetes, on a cluster of its own. This file is plain JavaScript without
-// dependencies, so it runs before `npm install`, and on Node.js 20.
-import { spawn, spawnSync } from "node:child_process";
+// `npm run demo`: the README's commands for Kubernetes, on a cluster of its own. It has no dependencies, so it runs
+// before `npm install`.
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync } from "node:fs";
@@ -8,7 +8,9 @@ import { createServer } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
+import synod from "../package.json" with { type: "json" };
 
 const USAGE = `npm run demo                    starts synod, Prometheus and Grafana on kind, or else on minikube
 npm run demo minikube           uses minikube, although kind is installed
@@ -21,13 +23,24 @@ const NAME = "synod-demo";
 const KUBECONFIG = join(homedir(), ".kube", NAME);
 
 /** The manifests of the examples name this image. */
-const EXAMPLES_IMAGE = `synod:${JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")).version}`;
+const EXAMPLES_IMAGE = `synod:${synod.version}`;
 
 /** A node knows an image by its full name. */
-const inNode = (image) => `docker.io/library/${image}`;
+const inNode = (image: string): string => `docker.io/library/${image}`;
 const KIND_IMAGES = `docker exec ${NAME}-control-plane ctr --namespace=k8s.io images`;
 
-const PLATFORMS = {
+interface Platform {
+  start(): Promise<void>;
+  /** The full names of the node's images, one on each line. */
+  images(): Promise<string>;
+  tag(image: string, name: string): Promise<unknown>;
+  load(image: string): Promise<unknown>;
+  remove(): Promise<unknown>;
+}
+
+type PlatformName = "kind" | "minikube";
+
+const PLATFORMS: Readonly<Record<PlatformName, Platform>> = {
   kind: {
     async start() {
       const exists = (await read("kind get clusters")).split("\n").includes(NAME);
@@ -55,11 +68,14 @@ const PLATFORMS = {
   },
 };
 
-const isInstalled = (program) => spawnSync("sh", ["-c", `command -v ${program}`]).status === 0;
-const quote = (word) => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const isPlatform = (word: string): word is PlatformName => Object.hasOwn(PLATFORMS, word);
+const isInstalled = (program: string): boolean => spawnSync("sh", ["-c", `command -v ${program}`]).status === 0;
+const quote = (word: string): string => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+type Output = "inherit" | "ignore" | "pipe";
 
 /** Prints a command and starts it. It ends with this process. */
-function start(command, stdout, stderr = "inherit") {
+function start(command: string, stdout: Output, stderr: Output = "inherit"): ChildProcess {
   console.log(`$ ${command}`);
   const child = spawn("sh", ["-c", `exec ${command}`], { stdio: ["ignore", stdout, stderr] });
   const kill = () => child.kill();
@@ -68,33 +84,35 @@ function start(command, stdout, stderr = "inherit") {
   return child;
 }
 
-async function run(command, { stdout = "inherit", advice = "Fix the cause that it printed, and try again." } = {}) {
+async function run(command: string, options: { stdout?: Output; advice?: string } = {}): Promise<string> {
+  const { stdout = "inherit", advice = "Fix the cause that it printed, and try again." } = options;
   const child = start(command, stdout);
   const [chunks = [], [code]] = await Promise.all([child.stdout?.toArray(), once(child, "close")]);
   if (code !== 0) throw new Error(`This command failed: ${command}\n${advice}`);
   return chunks.join("").trim();
 }
 
-const read = (command) => run(command, { stdout: "pipe" });
+const read = (command: string): Promise<string> => run(command, { stdout: "pipe" });
 /** The caller expects that this may fail, so the command's errors are not shown. */
-const succeeds = async (command) => (await once(start(command, "ignore", "ignore"), "close"))[0] === 0;
+const succeeds = async (command: string): Promise<boolean> =>
+  (await once(start(command, "ignore", "ignore"), "close"))[0] === 0;
 
 /** Repeats a command for up to three minutes, until it succeeds. Only the last attempt prints its error. */
-async function retry(command) {
+async function retry(command: string): Promise<void> {
   for (const endMs = Date.now() + 180_000; Date.now() < endMs; await pause(2_000)) if (await succeeds(command)) return;
   await run(command);
 }
 
 /** The tag follows the content, so a repeated run replaces the pods only if the code has changed. */
-async function buildImage() {
+async function buildImage(): Promise<string> {
   // The Dockerfile needs BuildKit. With this, Docker before 23 uses it too, and a later one names a missing buildx plugin.
-  process.env.DOCKER_BUILDKIT = "1";
+  process.env["DOCKER_BUILDKIT"] = "1";
   await run(`docker build -t ${NAME} .`);
   const content = await read(`docker image inspect --format '{{.RootFS.Layers}} {{json .Config}}' ${NAME}`);
   return `build-${createHash("sha256").update(content).digest("hex").slice(0, 12)}`;
 }
 
-function isFree(port) {
+function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer().on("error", () => resolve(false));
     server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
@@ -102,14 +120,14 @@ function isFree(port) {
 }
 
 /** Resolves with the local URL of a Service. If the port is taken here, kubectl chooses another one. */
-async function forward(service, port) {
+async function forward(service: string, port: number): Promise<string> {
   const child = start(`kubectl port-forward service/${service} ${(await isFree(port)) ? "" : ":"}${port}`, "pipe");
   child.on("close", () => fail(`The port-forward to ${service} has ended. \`npm run demo\` opens it again.`));
-  const [line] = await once(createInterface(child.stdout), "line");
+  const [line] = await once(createInterface(child.stdout as Readable), "line");
   return `http://${/^Forwarding from (\S+)/.exec(line)?.[1]}`;
 }
 
-async function waitForPods(advice) {
+async function waitForPods(advice: string): Promise<void> {
   await run("kubectl wait --for=condition=Reconciling=false synod/synod --timeout=5m", { advice });
   // Right after a node has started, all statuses are still those from before its stop. A read shows that pods run again.
   await retry("kubectl exec synod-0 -- synod kv list --limit 1");
@@ -117,7 +135,7 @@ async function waitForPods(advice) {
   await run("kubectl rollout status deployment -l app.kubernetes.io/instance=synod --timeout=10m", { advice });
 }
 
-async function install(platform, helmOptions) {
+async function install(platform: Platform, helmOptions: readonly string[]): Promise<void> {
   const tag = await buildImage();
   await platform.start();
   await retry("kubectl get --raw /readyz --request-timeout=10s");
@@ -151,7 +169,7 @@ Or run the chaos test on this cluster, after \`npm install\`:
 Ctrl-C ends the port-forwards, and leaves the cluster running. \`npm run demo remove\` deletes it.`);
 }
 
-async function remove(platforms) {
+async function remove(platforms: readonly Platform[]): Promise<void> {
   for (const platform of platforms) await platform.remove();
   rmSync(KUBECONFIG, { force: true });
   // By name, because the user may have other tags of the same image.
@@ -161,21 +179,21 @@ async function remove(platforms) {
 }
 
 /** The platform of the last run comes first, so that a repeated run makes no second cluster. */
-function platformsInOrder() {
+function platformsInOrder(): PlatformName[] {
   // kind's contexts begin with "kind-".
   const onMinikube = existsSync(KUBECONFIG) && readFileSync(KUBECONFIG, "utf8").includes(`current-context: ${NAME}\n`);
   return onMinikube ? ["minikube", "kind"] : ["kind", "minikube"];
 }
 
-async function main(args) {
+async function main(args: string[]): Promise<void> {
   if (args.includes("--help") || args.includes("-h")) return console.log(USAGE);
   // npm keeps an option such as --remove for itself, so the demo would start instead.
   if (["remove", "minikube", "set"].some((name) => `npm_config_${name}` in process.env)) throw new Error(USAGE);
   const word = args[0]?.startsWith("-") ? undefined : args.shift();
-  const known = word === undefined || word === "remove" || Object.hasOwn(PLATFORMS, word);
-  if (!known || (args.length > 0 && (word === "remove" || !args[0].startsWith("-")))) throw new Error(USAGE);
+  const known = word === undefined || word === "remove" || isPlatform(word);
+  if (!known || (args.length > 0 && (word === "remove" || !args[0]?.startsWith("-")))) throw new Error(USAGE);
 
-  const wanted = Object.hasOwn(PLATFORMS, word) ? [word] : platformsInOrder();
+  const wanted = word !== undefined && isPlatform(word) ? [word] : platformsInOrder();
   const platforms = wanted.filter(isInstalled).map((name) => PLATFORMS[name]);
   const missing = (word === "remove" ? ["docker"] : ["docker", "helm", "kubectl"]).filter((tool) => !isInstalled(tool));
   if (platforms.length === 0) missing.push(wanted.join(" or "));
@@ -184,15 +202,15 @@ async function main(args) {
 
   // These would lead Helm to another cluster, whatever the kubeconfig says.
   for (const name of Object.keys(process.env)) if (/^HELM_(KUBE|NAMESPACE)/.test(name)) delete process.env[name];
-  process.env.KUBECONFIG = KUBECONFIG;
+  process.env["KUBECONFIG"] = KUBECONFIG;
   console.log(`$ export KUBECONFIG=${quote(KUBECONFIG)}`);
-  return word === "remove" ? remove(platforms) : install(platforms[0], args);
+  return word === "remove" ? remove(platforms) : install(platforms[0] as Platform, args);
 }
 
-function fail(message) {
+function fail(message: string): never {
   console.error(message);
   process.exit(1);
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
-await main(process.argv.slice(2)).catch((error) => fail(error.message));
+await main(process.argv.slice(2)).catch((error: Error) => fail(error.message));

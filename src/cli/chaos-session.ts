@@ -18,7 +18,7 @@ import { Run } from "../chaos/run.ts";
 import { healthyLeader, type Target } from "../chaos/target.ts";
 import { printable } from "../base/text/printable.ts";
 
-/** Signals within this time count as one Ctrl-C, because npx and synod's launcher each forward the same key press. */
+/** Signals within this time count as one Ctrl-C, because npx forwards the key press that we get too. */
 const ECHO_MS = 1_000;
 
 /** Runs `synod chaos`: asks for confirmation, injects faults, cleans up and reports. Resolves with the exit code. */

@@ -7,14 +7,13 @@ import type { Result } from "../../src/chaos/result.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../page/browser.ts";
 import { SYNOD, synod } from "../harness/process/separate-members.ts";
 import { clusterFile, Program, Scratch } from "../harness/program.ts";
-import { ROOT } from "../../tools/programs.ts";
 
 /** Runs `synod dev` for the tests of a block, and gives them commands in its directory. */
-function useCluster(options: readonly string[], env: Record<string, string> = {}, node = process.execPath) {
+function useCluster(options: readonly string[], env: Record<string, string> = {}) {
   const scratch = new Scratch();
   const directory = scratch.directory();
   const start = (args: readonly string[], variables = {}): Program => {
-    const program = new Program([node, ...SYNOD.slice(1), ...args], variables, directory);
+    const program = new Program([...SYNOD, ...args], variables, directory);
     scratch.onClean(() => (program.child.kill(), program.ended));
     return program;
   };
@@ -153,9 +152,7 @@ describe("synod chaos on a sound cluster", () => {
 
 describe("synod chaos on a build whose fencing tokens guard nothing", () => {
   const preload = `--import=${join(import.meta.dirname, "planted-bug.ts")}`;
-  // A plant runs the sources, which need the clone's Node.js.
-  const node = join(ROOT, "node_modules/.bin/node");
-  const { chaos } = useCluster(["--nodes", "3"], { NODE_OPTIONS: preload, PLANTED_BUG: "guard-always-holds" }, node);
+  const { chaos } = useCluster(["--nodes", "3"], { NODE_OPTIONS: preload, PLANTED_BUG: "guard-always-holds" });
 
   it("fails", async () => {
     const program = await chaos("--faults", "1");

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { MAIN } from "../harness/paths.ts";
-import { findOldNode, isAlive, Program, Scratch } from "../harness/program.ts";
+import { isAlive, Program, Scratch } from "../harness/program.ts";
 
 const JOB = `trap 'echo received SIGHUP; exit' HUP; trap 'echo received SIGTERM; exit' TERM
   sleep 600 & echo job runs; wait`;
@@ -35,10 +35,12 @@ async function variables(): Promise<Record<string, string>> {
  * Runs the shell's `line` on a real pseudo-terminal, and closes that once the output matches `ready`. In the line,
  * `synod` is a program. Resolves when the kernel has sent SIGHUP to the terminal's processes.
  */
-async function closeTerminalOf(line: string, ready: RegExp, node = process.execPath) {
+async function closeTerminalOf(line: string, ready: RegExp) {
   const cwd = scratch.directory();
   const read = (name: string): string => readFileSync(join(cwd, name), "utf8");
-  writeFileSync(join(cwd, "synod"), `#!/bin/sh\necho $$ > pid\nexec "${node}" "${MAIN}" "$@"`, { mode: 0o755 });
+  writeFileSync(join(cwd, "synod"), `#!/bin/sh\necho $$ > pid\nexec "${process.execPath}" "${MAIN}" "$@"`, {
+    mode: 0o755,
+  });
   writeFileSync(join(cwd, "nohup.out"), "");
   const env = { ...(await variables()), SHELL: "/bin/sh", PATH: `${cwd}:${process.env["PATH"]}` };
   // `sleep` is in the same process group as synod, so its end shows that SIGHUP was sent.
@@ -62,15 +64,15 @@ const signalsIn = (output: string) => output.match(/(?<=received )SIG\w+/g);
 // The `script` of macOS has other options, and refuses a socket as its input.
 describe.runIf(process.platform === "linux")("when its terminal closes", () => {
   // A process handles its signals in order, so a SIGHUP that it acts on comes before the test's SIGTERM.
-  describe.each([process.execPath, findOldNode() ?? []].flat())("under nohup, on %s", (node) => {
+  describe("under nohup", () => {
     it.each(COMMANDS)("synod $args goes on until SIGTERM", async ({ args, ready }) => {
-      const { pid, finalOutput } = await closeTerminalOf(`nohup synod ${args}`, ready, node);
+      const { pid, finalOutput } = await closeTerminalOf(`nohup synod ${args}`, ready);
       process.kill(pid, "SIGTERM");
       expect(signalsIn(await finalOutput())).toEqual(["SIGTERM"]);
     });
 
     it("synod backup run goes on until SIGTERM", async () => {
-      const { pid, finalOutput } = await closeTerminalOf("nohup synod backup run archive", /Saved and checked/, node);
+      const { pid, finalOutput } = await closeTerminalOf("nohup synod backup run archive", /Saved and checked/);
       process.kill(pid, "SIGTERM");
       expect(await finalOutput()).toContain("Stopped. The archive reaches");
     });

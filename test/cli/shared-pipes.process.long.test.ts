@@ -7,11 +7,11 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MAIN } from "../harness/paths.ts";
-import { findOldNode, Program, Scratch } from "../harness/program.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { connectionsTo, startApi } from "../server/http/fixture.ts";
 
 /** Runs `synod LINE`, where LINE redirects streams to `$PIPE`. `isBlocking` reads the flags of the pipe's descriptor. */
-async function startWithPipe(node: string, line: string) {
+async function startWithPipe(line: string) {
   const scratch = new Scratch();
   const pipe = join(scratch.directory(), "pipe");
   execFileSync("mkfifo", [pipe]);
@@ -21,7 +21,7 @@ async function startWithPipe(node: string, line: string) {
   await once(health.listen(0, "127.0.0.1"), "listening");
   const HEALTH = `http://127.0.0.1:${(health.address() as AddressInfo).port}/`;
   const env = { SYNOD_ENDPOINT: member.url, PIPE: pipe, HEALTH };
-  const program = new Program(["sh", "-c", `exec "$0" "$1" ${line}`, node, MAIN], env);
+  const program = new Program(["sh", "-c", `exec "$0" "$1" ${line}`, process.execPath, MAIN], env);
   onTestFinished(async () => {
     program.child.kill();
     await program.ended;
@@ -43,11 +43,11 @@ async function startWithPipe(node: string, line: string) {
   return { health, isBlocking, reconnect };
 }
 
-describe.runIf(process.platform === "linux").each([process.execPath, findOldNode() ?? []].flat())("on %s", (node) => {
+describe.runIf(process.platform === "linux")("on Linux", () => {
   it.each(["lock job", "elect --health $HEALTH --listen 127.0.0.1:0 job", "register --health $HEALTH job here"])(
     "synod %s leaves its pipe blocking while sockets close",
     async (args) => {
-      const { health, isBlocking, reconnect } = await startWithPipe(node, `${args} -- sleep 600 > $PIPE 2>&1`);
+      const { health, isBlocking, reconnect } = await startWithPipe(`${args} -- sleep 600 > $PIPE 2>&1`);
       if (args.includes("--health")) await once(health, "request");
       await reconnect();
       expect(isBlocking()).toBe(true);
@@ -55,7 +55,7 @@ describe.runIf(process.platform === "linux").each([process.execPath, findOldNode
   );
 
   it("synod watch leaves its standard error blocking", async () => {
-    const { isBlocking, reconnect } = await startWithPipe(node, "watch p/ 2> $PIPE");
+    const { isBlocking, reconnect } = await startWithPipe("watch p/ 2> $PIPE");
     await reconnect();
     expect(isBlocking()).toBe(true);
   });

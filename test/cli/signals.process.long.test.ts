@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import { findOldNode, Program, Scratch } from "../harness/program.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { MAIN } from "../harness/paths.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { startApi } from "../server/http/fixture.ts";
@@ -25,11 +25,6 @@ async function endAfterUserSignals(program: Program): Promise<unknown> {
 // All commands begin in main.ts, which takes both signals before it knows the command.
 it.each([
   { what: "a member", command: [process.execPath, MAIN, ...MEMBER], ready: /listening/ },
-  {
-    what: "a member behind the launcher",
-    command: [findOldNode() ?? process.execPath, MAIN, ...MEMBER],
-    ready: /listening/,
-  },
   { what: "synod dev", command: [process.execPath, MAIN, "dev", "--port=0", "--nodes=1"], ready: /Ctrl-C stops/ },
 ])("$what ignores SIGUSR1 and SIGUSR2", async ({ command, ready }) => {
   const program = start(command);

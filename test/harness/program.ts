@@ -2,16 +2,8 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { statOf } from "../../src/cli/child-command/process-stat.ts";
-
-/** A Node.js on PATH that is too old for synod, or null. */
-export function findOldNode(): string | null {
-  const candidates = (process.env["PATH"] ?? "").split(delimiter).map((directory) => join(directory, "node"));
-  const isOld = (path: string): boolean =>
-    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 22;
-  return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
-}
 
 /** Temporary directories and cleanup tasks of a test. */
 export class Scratch {

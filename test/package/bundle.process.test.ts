@@ -29,7 +29,7 @@ function smallClone() {
     mkdirSync(dirname(join(root, "src", file)), { recursive: true });
     writeFileSync(join(root, "src", file), text);
   };
-  for (const path of ["bin", "tools/bundle", "package.json", "src/base/system/source-traces.ts"])
+  for (const path of ["bin", "tools/bundle", "tools/programs.ts", "package.json", "src/base/system/source-traces.ts"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
   for (const file of globSync("**/index.ts", { cwd: join(ROOT, "src") })) write(file, "export const a = 1;");

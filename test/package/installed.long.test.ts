@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
 import manifest from "../../package.json" with { type: "json" };
-import { findOldNode } from "../harness/program.ts";
 import { packReplica } from "../../tools/replica-package/build.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -86,7 +85,6 @@ describe("the package that others install from git", () => {
 describe.each(["import", "require"])("the members that a program loads with %s", (load) => {
   const inFunction = (code: string): string =>
     `(async () => { ${code} })().catch((error) => console.log(error.message))`;
-  const oldNode = findOldNode();
 
   it("run in a thread", async () => {
     const [port] = await freePorts(1);
@@ -112,14 +110,6 @@ describe.each(["import", "require"])("the members that a program loads with %s",
         'export { startReplica } from "synod/replica";\nexport { simulate } from "synod/simulate";\n',
     );
     run(join(ROOT, "node_modules/.bin/tsc"), "--ignoreConfig", "--noEmit", "--strict", "--module", "node16", file);
-  });
-
-  it.skipIf(oldNode === null).each([
-    ["testing", "startCluster"],
-    ["embedded", "startMember"],
-  ])("say that synod/%s needs a newer Node.js", (path, start) => {
-    const code = inFunction(`await (await ${load}("synod/${path}")).${start}();`);
-    expect(run(oldNode ?? "", "-e", code)).toContain(`${start} needs Node.js ${manifest.engines.node}, and this is v`);
   });
 });
 

@@ -28,9 +28,7 @@ const file = join(directory, "page.html");
 const LAST = `lessons/${ONE_SCREEN}`;
 const lessons = [...scriptsIn("docs/lessons").map(([name]) => `lessons/${name}`), LAST];
 
-beforeAll(
-  () => void execFileSync(process.execPath, [join(import.meta.dirname, "../../tools/web/page.ts"), directory]),
-);
+beforeAll(() => void execFileSync(process.execPath, [join(import.meta.dirname, "../../tools/web/page.ts"), directory]));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 const FIRST = "lessons/01-the-last-seat";

@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
@@ -55,8 +54,6 @@ it.each([
   let answers = 0;
   await Promise.race([enough, Promise.allSettled(calls.map((call) => call.then(() => ++answers === 20 && resolve())))]);
   expect(answers).toBeGreaterThan(0);
-  // The HTTP/2 client of Node.js 22 corrupts its heap if a session ends while it delivers many answers.
-  await setImmediate();
   for (const client of clients) client.close();
   expect(members.peakMibOf("a")).toBeLessThan(ALLOWED_MIB);
 });

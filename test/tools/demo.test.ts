@@ -1,7 +1,7 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { findOldNode, Program, Scratch } from "../harness/program.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { ROOT } from "../harness/paths.ts";
 import { writeStandIns } from "../support/stand-ins.ts";
 
@@ -10,7 +10,6 @@ import { writeStandIns } from "../support/stand-ins.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-const NODE = findOldNode() ?? process.execPath;
 const FORWARDS = "[ $1 != port-forward ] || { echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600; }";
 const FAILS = "echo an error >&2; exit 1";
 const TOOLS = { docker: "echo layers", helm: "", kubectl: FORWARDS };
@@ -24,7 +23,7 @@ async function demoIn(HOME: string, tools: Record<string, string>, args: string[
   const PATH = writeStandIns(scratch.directory(), Object.fromEntries(scripts));
   symlinkSync("/bin/sh", join(PATH, "sh"));
   const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
-  const program = new Program([NODE, ...nodeOptions, "tools/demo.ts", ...args], env, ROOT);
+  const program = new Program([process.execPath, ...nodeOptions, "tools/demo.ts", ...args], env, ROOT);
   await program.says(/Ctrl-C/).catch(() => {});
   program.child.kill("SIGTERM");
   // This also waits for the port-forwards, which share the script's output.

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
 import { ROOT } from "../../tools/programs.ts";
 import { findTask, TASKS } from "../../tools/scripts/table.ts";
-import { findOldNode, Scratch } from "../harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 import { grep } from "../support/repository-files.ts";
 
 const start = (...args: string[]) =>
@@ -50,16 +50,7 @@ it("a task gets its arguments unchanged, and decides the exit code", () => {
   expect(start("release", "--two $words")).toMatchObject({ status: 1, stderr });
 });
 
-it("`npm test` says what to do if no install script has run", () => {
-  const options = { cwd: import.meta.dirname, env: { npm_lifecycle_event: "test" }, encoding: "utf8" } as const;
-  const stderr = expect.stringContaining("npm install --ignore-scripts=false");
-  expect(spawnSync(process.execPath, [join(ROOT, "tools/preflight.mjs")], options)).toMatchObject({
-    status: 1,
-    stderr,
-  });
-});
-
-describe.each([findOldNode() ?? [], process.execPath].flat())("before `npm install`, on %s", (node) => {
+describe("before `npm install`", () => {
   const scratch = new Scratch();
   let cwd: string;
   let PATH: string;
@@ -67,7 +58,7 @@ describe.each([findOldNode() ?? [], process.execPath].flat())("before `npm insta
     [cwd, PATH] = [scratch.directory(), scratch.directory()];
     for (const path of ["package.json", "package-lock.json", "bin", "tools", "src/paxos-made-simple"])
       cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-    symlinkSync(node, join(PATH, "node"));
+    symlinkSync(process.execPath, join(PATH, "node"));
   });
   afterAll(() => scratch.clean());
 
@@ -78,19 +69,14 @@ describe.each([findOldNode() ?? [], process.execPath].flat())("before `npm insta
     return spawnSync(command, { shell: true, cwd, env: { PATH, npm_lifecycle_event: script }, encoding: "utf8" });
   }
 
-  const runsTypeScript = node === process.execPath;
-  const tasks = Object.entries(TASKS).flatMap(([script, all]) => Object.keys(all).map((task) => `${script} ${task}`));
-  const lines = new Set([...Object.keys(synod.scripts), ...tasks.map((task) => task.trim())]);
-  lines.delete("demo");
-  if (runsTypeScript) lines.delete("paxos");
+  const needPackages = Object.keys(synod.scripts).filter((script) => !["demo", "paxos"].includes(script));
 
-  it.each([...lines])("`%s` says to install", (line) => {
+  it.each(needPackages)("`%s` says to install", (line) => {
     expect(npmRun(line)).toMatchObject({ status: 1, stderr: expect.stringContaining("`npm install") });
   });
 
   // The release workflow publishes without packages.
-  const running = ["demo --help", ...(runsTypeScript ? ["paxos", "release --publish --help"] : [])];
-  it.each(running)("`%s` runs", (line) => {
+  it.each(["demo --help", "paxos", "release --publish --help"])("`%s` runs", (line) => {
     expect(npmRun(line)).toMatchObject({ status: 0 });
   });
 });

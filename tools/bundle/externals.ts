@@ -8,11 +8,17 @@ export const EXTERNALS = [
   "string-width",
 ];
 
+interface Manifest {
+  readonly scripts?: unknown;
+  readonly devDependencies?: unknown;
+  readonly dependencies: Readonly<Record<string, string>>;
+}
+
 /**
  * The package.json that ships with the bundle. It installs no second copy of a library, and lacks what only a clone
  * needs.
  */
-export function shippedManifest({ scripts: _scripts, devDependencies: _tools, ...manifest }) {
+export function shippedManifest({ scripts: _scripts, devDependencies: _tools, ...manifest }: Manifest): object {
   return {
     ...manifest,
     dependencies: Object.fromEntries(EXTERNALS.map((name) => [name, manifest.dependencies[name]])),

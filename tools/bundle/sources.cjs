@@ -1,5 +1,5 @@
 // Tells whether `dist` was built from the sources as they are now. A clone asks this at each start of `synod`. So this is
-// CommonJS, which Node.js loads faster, and it reads no source.
+// CommonJS, which Node.js loads faster than TypeScript, and it reads no source.
 const { readdirSync, readFileSync, statSync } = require("node:fs");
 const { join } = require("node:path");
 
@@ -32,4 +32,4 @@ function isFresh() {
   }
 }
 
-module.exports = { describeSources, isFresh, ROOT, STAMP };
+module.exports = { describeSources, isFresh, STAMP };

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { build } from "vite";
 import synod from "../../package.json" with { type: "json" };
 import { writeLicenses } from "../bundle/licenses.ts";
+import { NODE_CHECK, SYNTAX_TARGET } from "../bundle/node-check.ts";
 import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
@@ -58,7 +59,7 @@ export function packClient(destination: string): Promise<string> {
 
 async function writeCode(outDir: string): Promise<void> {
   // Editors read the doc comments from index.d.ts, so the two bundles need no copies of them.
-  const shared = { paths: { ws: "./ws.cjs" }, comments: { jsdoc: false } };
+  const shared = { paths: { ws: "./ws.cjs" }, comments: { jsdoc: false }, intro: NODE_CHECK };
   const outputs = await build({
     root: ROOT,
     configFile: false,
@@ -66,7 +67,7 @@ async function writeCode(outDir: string): Promise<void> {
     ssr: { noExternal: true },
     build: {
       ssr: "src/index.ts",
-      target: "node26",
+      target: SYNTAX_TARGET,
       outDir,
       rolldownOptions: {
         external: ["ws"],

@@ -61,7 +61,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
-  long("package", "package/job-queue"),
+  long("package", "package/{job-queue,old-node}"),
   long("age", "age/restart"),
   // `page/page` occupies one of the two workers for as long as the other three files take together.
   long("page-archive", "page/{page,live}", "backup/lifetime", "kv/revert/revert"),

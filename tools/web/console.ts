@@ -1,11 +1,11 @@
 // Builds the console as one HTML file, `dist/console.html`. The server allows its one style and its one script by their
-// hashes. This is plain JavaScript, so that it works on whichever Node.js version runs npm.
+// hashes.
 import { join } from "node:path";
-import { build } from "vite";
+import { build, type Rolldown } from "vite";
 import { writePage } from "../bundle/licenses.ts";
 import { ROOT } from "../programs.ts";
 
-const [{ output }] = await build({
+const [{ output }] = (await build({
   root: join(ROOT, "src/console"),
   configFile: false,
   logLevel: "error",
@@ -18,9 +18,9 @@ const [{ output }] = await build({
     lib: { entry: ["main.tsx", "console.css"], formats: ["es"] },
     rolldownOptions: { output: { minify: true } },
   },
-});
-const { code, moduleIds } = output.find(({ name }) => name === "main");
-const { source: css } = output.find(({ fileName }) => fileName.endsWith(".css"));
+})) as [Rolldown.RolldownOutput];
+const { code, moduleIds } = output.find(({ name }) => name === "main") as Rolldown.OutputChunk;
+const { source: css } = output.find(({ fileName }) => fileName.endsWith(".css")) as Rolldown.OutputAsset;
 
 writePage(
   join(ROOT, "dist/console.html"),

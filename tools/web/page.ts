@@ -1,29 +1,38 @@
 // Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
 // from a member, and load nothing else. `node tools/web/page.ts [DIRECTORY]` writes them, by default to `dist`.
-// This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build, normalizePath, runnerImport } from "vite";
+import { build, normalizePath, type Plugin, type Rolldown } from "vite";
 import { writePage } from "../bundle/licenses.ts";
+import { patched } from "../plants/patched.ts";
+import { PLANTS } from "../plants/plants.ts";
 import { ROOT } from "../programs.ts";
 import { slides } from "./slides.ts";
 
 const PAGE = join(ROOT, "src/page");
 const DIRECTORY = process.argv[2] ?? join(ROOT, "dist");
 /** The public URL of the page, or empty if it has none. */
-const ADDRESS = (process.env.SYNOD_PAGE_URL ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");
+const ADDRESS = (process.env["SYNOD_PAGE_URL"] ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");
 
 /** The scripts in a directory, by file name. */
-function scriptsIn(directory) {
+function scriptsIn(directory: string): Record<string, string> {
   const files = readdirSync(join(ROOT, directory)).filter((file) => file.endsWith(".txt"));
   return Object.fromEntries(
     files.sort().map((file) => [basename(file, ".txt"), readFileSync(join(ROOT, directory, file), "utf8")]),
   );
 }
 
+interface CompileOptions {
+  readonly minify?: true | typeof KEEP_NAMES;
+  readonly plugins?: Plugin[];
+}
+
 /** Compiles one file with everything that it imports. `minify` is the rolldown option. */
-async function compile(entry, { minify = true, plugins = [] } = {}) {
-  const [{ output }] = await build({
+async function compile(
+  entry: string,
+  { minify = true, plugins = [] }: CompileOptions = {},
+): Promise<Rolldown.OutputChunk> {
+  const [{ output }] = (await build({
     root: PAGE,
     configFile: false,
     logLevel: "error",
@@ -35,34 +44,44 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
       lib: { entry, formats: ["es"], fileName: "page" },
       rolldownOptions: { output: { minify } },
     },
-  });
+  })) as [Rolldown.RolldownOutput];
   return output[0];
 }
 
 /** Minifier options that keep all names, so that a build with one Paxos rule disabled can ship as a small diff. */
 const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace: true } };
 
+/** The lengths of the start and the end that two texts share, and the code of the second in between. */
+interface Difference {
+  readonly from: number;
+  readonly rest: number;
+  readonly code: string;
+}
+
+interface Runners {
+  readonly code: string;
+  readonly variants: Readonly<Record<string, Difference>>;
+  readonly moduleIds: readonly string[];
+}
+
 /** Compiles the runner, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
-async function compileRunners(missions) {
-  const plants = join(ROOT, "tools/plants");
-  const { module: bugs } = await runnerImport(join(plants, "plants.ts"));
-  const { module: patches } = await runnerImport(join(plants, "patched.ts"));
+async function compileRunners(missions: string): Promise<Runners> {
   const { code, moduleIds } = await compile("runner/runner.ts", { minify: KEEP_NAMES });
-  const variants = {};
+  const variants: Record<string, Difference> = {};
   for (const [, name] of missions.matchAll(/^# Without it: (.*)$/gm)) {
-    const plant = bugs.PLANTS.find((known) => known.name === name);
-    const transform = (source, id) => {
+    const plant = PLANTS.find((known) => known.name === name);
+    if (plant === undefined) throw new Error(`SYNOD_ERR_BUILD: A mission names "${name}", which is no planted bug.`);
+    const transform = (source: string, id: string): string | null => {
       const here = plant.patches.filter(({ file }) => id === normalizePath(join(ROOT, "src", file)));
-      return here.length === 0 ? null : patches.patched(source, here);
+      return here.length === 0 ? null : patched(source, here);
     };
-    const plugins = [{ name: "plant", enforce: "pre", transform }];
-    variants[name] = difference(code, (await compile("runner/runner.ts", { minify: KEEP_NAMES, plugins })).code);
+    const plugins: Plugin[] = [{ name: "plant", enforce: "pre", transform }];
+    variants[plant.name] = difference(code, (await compile("runner/runner.ts", { minify: KEEP_NAMES, plugins })).code);
   }
   return { code, variants, moduleIds };
 }
 
-/** The diff from `base` to `other`: the lengths of their common start and end, and the code of `other` in between. */
-function difference(base, other) {
+function difference(base: string, other: string): Difference {
   if (base === other) throw new Error("The planted bug of a mission has changed no code.");
   let from = 0;
   while (base[from] === other[from]) from++;
@@ -73,7 +92,7 @@ function difference(base, other) {
 }
 
 /** Escapes text so that it cannot close its `<script>` element. */
-function inScript(text) {
+function inScript(text: string): string {
   return text.replaceAll(/<\/(script)/gi, "<\\/$1");
 }
 
@@ -85,7 +104,7 @@ const library = {
 const { moduleIds: runnerModules, ...runners } = await compileRunners(Object.values(library.missions).join("\n"));
 
 /** Embeds a font, because the page loads nothing. */
-function fontFace(family, weight, from, file) {
+function fontFace(family: string, weight: string, from: string, file: string): string {
   const font = readFileSync(join(ROOT, "node_modules", from, `files/${file}.woff2`));
   const source = `url(data:font/woff2;base64,${font.toString("base64")})`;
   return `@font-face { font-family: "${family}"; font-weight: ${weight}; src: ${source}; }`;
@@ -102,7 +121,10 @@ const style = [
 const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><text y="13" font-size="13">🦉</text></svg>`;
 
 /** Writes one HTML file with styles, data and code inside. */
-async function write(file, { title, css, body, entry }) {
+async function write(
+  file: string,
+  { title, css, body, entry }: Record<"title" | "css" | "body" | "entry", string>,
+): Promise<void> {
   const { code, moduleIds } = await compile(entry);
   const html = `<!doctype html>
 <html lang="en">
@@ -115,7 +137,7 @@ async function write(file, { title, css, body, entry }) {
 ${body}
 <script type="application/json" id="library">${inScript(JSON.stringify(library))}</script>
 <script type="application/json" id="runners">${inScript(JSON.stringify(runners))}</script>
-<script type="application/json" id="docs">${inScript(JSON.stringify(process.env.SYNOD_DOCS_URL ?? ""))}</script>
+<script type="application/json" id="docs">${inScript(JSON.stringify(process.env["SYNOD_DOCS_URL"] ?? ""))}</script>
 <script type="module">${inScript(code)}</script>
 </html>
 `;

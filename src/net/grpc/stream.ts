@@ -72,7 +72,7 @@ export class Stream {
     source.on("data", (chunk: Buffer | string) => this.#receive(chunk));
     // Ignore "end" on a closed stream, because Node also emits it when the client cancels the request.
     source.on("end", () => source.closed || this.listener?.ended());
-    // Destroy a cancelled stream. Node would keep it until its request is read, and Node.js 22 until it has responded.
+    // Destroy a cancelled stream. Node would keep it until its request is read.
     source.on("aborted", () => {
       this.#close();
       setImmediate(() => source.destroy());

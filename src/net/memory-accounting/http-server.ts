@@ -52,7 +52,7 @@ class CountedConnection {
   readonly #maxHeaderBytes: number;
   /** The newest request, until its body is complete. */
   #request: CountedRequest | null = null;
-  readonly #openResponses = new Set<CountedResponse>();
+  #openResponses = 0;
   /** The bytes of the latest socket read that were parsed as headers, or as bodies of requests before `#request`. */
   #parsedBytes = 0;
   /** The bytes since the last request or part of a body. They can only be unfinished headers or trailers. */
@@ -63,8 +63,6 @@ class CountedConnection {
     this.#account = account;
     this.#maxHeaderBytes = maxHeaderBytes;
     socket.on("data", this.#afterParser);
-    // Node.js 22.21 and 24.9 never close the responses that wait behind another, so their watches would stay for good.
-    socket.once("close", () => setImmediate(() => this.#openResponses.forEach((each) => each.destroy().emit("close"))));
   }
 
   opened(response: CountedResponse): void {
@@ -77,13 +75,13 @@ class CountedConnection {
     request.account = this.#account;
     this.#account.charge(bytes);
     response.on("close", () => {
-      this.#openResponses.delete(response);
+      this.#openResponses--;
       request.countOnly(0);
       request.account = null;
       this.#account.charge(-bytes);
     });
-    this.#openResponses.add(response);
-    if (this.#openResponses.size > LIMITS.pipelinedRequests.value) atLimit("pipelinedRequests", this.#socket.destroy());
+    this.#openResponses++;
+    if (this.#openResponses > LIMITS.pipelinedRequests.value) atLimit("pipelinedRequests", this.#socket.destroy());
   }
 
   /**

@@ -24,9 +24,8 @@ export class MemberThread {
     this.#worker = new Worker(main, {
       name: `synod ${options.name}`,
       workerData: options,
-      // Do not pass the application's Node options, such as loaders, or its credentials to the member's thread. Also
-      // hide Node's warning that `node:sqlite` is experimental.
-      execArgv: ["--disable-warning=ExperimentalWarning"],
+      // Do not pass the application's Node options, such as loaders, or its credentials to the member's thread.
+      execArgv: [],
       env: { ...process.env, NODE_OPTIONS: "", SYNOD_CREDENTIALS: "" },
       // Triple `youngBytes`, the size of one semi-space, because V8's limit for the young generation covers three.
       resourceLimits: { maxYoungGenerationSizeMb: (3 * youngBytes) / MIB, maxOldGenerationSizeMb: oldBytes / MIB },

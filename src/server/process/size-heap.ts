@@ -11,11 +11,8 @@ const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
 /** The variables that can name a file for synod to read, such as `SYNOD_CREDENTIALS`. */
 const OWN_VARIABLE = /^(SYNOD|ETCD|ETCDCTL|AWS)_|^KUBECONFIG$/;
 
-/**
- * `collectGarbage` needs the first flag. Without the second, Node.js 22 and 24 warn that `node:sqlite` is experimental
- * when a data directory is locked, in the middle of a JSON log or a command's output.
- */
-export const NODE_FLAGS = ["--expose-gc", "--disable-warning=ExperimentalWarning"] as const;
+/** `collectGarbage` needs this. */
+export const NODE_FLAGS = ["--expose-gc"] as const;
 
 /**
  * V8 compiles a function at its first call, and drops its code after a long rest. So writes would wait for the compiler

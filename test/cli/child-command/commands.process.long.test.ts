@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../build-program.ts";
 import { startApi } from "../../server/http/fixture.ts";
-import { findOldNode, Program } from "../../harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";
 
 const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
@@ -27,10 +27,9 @@ const VARIABLES = [
   "city=Köln",
   "SYNOD_CREDENTIALS=",
   "http_proxy=http://127.0.0.1:1",
+  "1=one",
   "PATH=/usr/bin:/bin",
 ];
-
-const NODES = [process.execPath, findOldNode()].filter((node) => node !== null);
 
 it("the table has every command of synod that runs another command", () => {
   const runners = buildProgram().commands.filter(({ registeredArguments }) =>
@@ -40,38 +39,33 @@ it("the table has every command of synod that runs another command", () => {
   expect(runners.map((command) => command.name())).toEqual(["watch", ...RUNNERS.map(({ name }) => name)]);
 });
 
-describe.each(NODES)("started by %s", (node) => {
-  it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
-    const { url } = await startApi();
-    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
-    // Before version 26, Node.js cannot read a variable whose name is a number.
-    const readsNumbers = node === process.execPath && Number.parseInt(process.versions.node) >= 26;
-    const variables = [...VARIABLES, ...(readsNumbers ? ["1=one"] : [])];
-    const { stdout } = await promisify(execFile)("env", ["-i", ...variables, ...command]);
-    const arrived = stdout.split("\0").slice(0, -1);
-    expect(arrived).toEqual(expect.arrayContaining(variables));
-    // macOS itself sets this variable in every Node.js process.
-    const added = arrived.filter(
-      (variable) => !variables.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
-    );
-    expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(adds);
-  });
+it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
+  const { url } = await startApi();
+  const command = [process.execPath, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
+  const { stdout } = await promisify(execFile)("env", ["-i", ...VARIABLES, ...command]);
+  const arrived = stdout.split("\0").slice(0, -1);
+  expect(arrived).toEqual(expect.arrayContaining(VARIABLES));
+  // macOS itself sets this variable in every Node.js process.
+  const added = arrived.filter(
+    (variable) => !VARIABLES.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
+  );
+  expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(adds);
+});
 
-  it.each(RUNNERS)("synod $name passes on signals, and opens no debugger", async ({ name, args }) => {
-    const { url } = await startApi();
-    // The `sleep` would die of these signals, so they must reach only the command itself.
-    const script = `sleep 600 & trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' QUIT
+it.each(RUNNERS)("synod $name passes on signals, and opens no debugger", async ({ name, args }) => {
+  const { url } = await startApi();
+  // The `sleep` would die of these signals, so they must reach only the command itself.
+  const script = `sleep 600 & trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' QUIT
       echo ready; while kill -0 $!; do wait; done`;
-    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
-    const program = new Program(command);
-    onTestFinished(() => void program.child.kill());
-    await program.says(/ready/);
-    program.child.kill("SIGUSR1");
-    await program.says(/one|Debugger|inspector/);
-    program.child.kill("SIGUSR2");
-    await program.says(/two/);
-    program.child.kill("SIGQUIT");
-    expect(await program.ended).toBe(7);
-    expect(program.output).toMatch(/ready\n(.*leads.*\n)?one\ntwo\n.*ends the rest of its job: sleep \(\d+\)\.\n$/);
-  });
+  const command = [process.execPath, MAIN, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
+  const program = new Program(command);
+  onTestFinished(() => void program.child.kill());
+  await program.says(/ready/);
+  program.child.kill("SIGUSR1");
+  await program.says(/one|Debugger|inspector/);
+  program.child.kill("SIGUSR2");
+  await program.says(/two/);
+  program.child.kill("SIGQUIT");
+  expect(await program.ended).toBe(7);
+  expect(program.output).toMatch(/ready\n(.*leads.*\n)?one\ntwo\n.*ends the rest of its job: sleep \(\d+\)\.\n$/);
 });

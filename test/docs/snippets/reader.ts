@@ -1,4 +1,4 @@
-import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { signalProcess } from "../../../src/cli/child-command/signals.ts";
 import { Program } from "../../harness/program.ts";
@@ -15,7 +15,7 @@ export class Reader {
   readonly #env: Record<string, string>;
 
   constructor(clone: string) {
-    for (const name of ["package.json", "build.mjs"]) copyFileSync(join(ROOT, name), join(clone, name));
+    for (const name of ["package.json", "tools/build.ts"]) cpSync(join(ROOT, name), join(clone, name));
     // There is no tsconfig.build.json, so npx fails if it tries to build the project.
     for (const name of ["bin", "src", "examples", "node_modules"]) symlinkSync(join(ROOT, name), join(clone, name));
     symlinkSync(MAIN, join(clone, "synod"));

@@ -164,7 +164,7 @@ it.each(["SIGINT", "SIGHUP"] as const)("undoes no key that a revert has not reac
   const first = person.start(line);
   for await (const _ of client.watch("p/", { from: revision + 1 })) break;
   first.child.kill(signal);
-  // Under the launcher, Ctrl-C arrives twice.
+  // Under npx, Ctrl-C arrives twice.
   setTimeout(() => first.child.kill(signal), 20);
   expect(await first.ended).toBe(signal);
   await client.put("p/29999", "theirs");

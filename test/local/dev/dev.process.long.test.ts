@@ -5,15 +5,7 @@ import { requestTo } from "../../../src/console/server/link-token.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { writeChecksummed } from "../../../src/engine/storage/directory/checksummed-json.ts";
 import { synod } from "../../harness/process/separate-members.ts";
-import {
-  type ClusterFile,
-  clusterFile,
-  findOldNode,
-  isAlive,
-  isListening,
-  Program,
-  Scratch,
-} from "../../harness/program.ts";
+import { type ClusterFile, clusterFile, isAlive, isListening, Program, Scratch } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { STEP_TIMEOUT_MS } from "../../harness/process/cluster.ts";
 
@@ -125,14 +117,12 @@ describe("synod dev with fake members", () => {
   });
 });
 
-const oldNode = findOldNode();
-
-function launch(node: string, args: readonly string[], cwd: string): Program {
-  return cleanedUp(new Program([node, MAIN, ...args], {}, cwd));
+function launch(args: readonly string[], cwd: string): Program {
+  return cleanedUp(new Program([process.execPath, MAIN, ...args], {}, cwd));
 }
 
-async function launchDev(node: string, cwd: string, nodes = "3"): Promise<Program> {
-  const dev = launch(node, ["dev", "--port=0", "--nodes", nodes], cwd);
+async function launchDev(cwd: string): Promise<Program> {
+  const dev = launch(["dev", "--port=0", "--nodes", "3"], cwd);
   await dev.says(/Ctrl-C stops everything/);
   return dev;
 }
@@ -149,7 +139,7 @@ const devDirectory = (cwd: string): string => join(cwd, ".synod", "dev");
 describe("synod dev with real members", () => {
   it("finds the leader for each command, and brings nodes back without their names", async () => {
     const cwd = scratch.directory();
-    await launchDev(process.execPath, cwd);
+    await launchDev(cwd);
     const dev = (...args: string[]) => output(["dev", ...args], cwd);
     const down = () => clusterFile(devDirectory(cwd)).nodes.filter(({ state }) => state !== "running");
     for (const [action, state, undo] of [
@@ -179,7 +169,7 @@ describe("synod dev with real members", () => {
 
   it("survives a killed leader, adds and removes nodes, ends with a paused leader, and keeps all for the next run", async () => {
     const cwd = scratch.directory();
-    const dev = await launchDev(process.execPath, cwd);
+    const dev = await launchDev(cwd);
     expect(dev.output).toMatch(/campaigns with ballot/);
     expect(dev.output).toMatch(/promises ballot/);
     expect(await output(["kv", "put", "greeting", "hello"], cwd)).toBe("revision 2\n");
@@ -215,41 +205,11 @@ describe("synod dev with real members", () => {
     dev.child.kill("SIGINT");
     expect(await dev.ended).toBe(0);
     await expectNothingLeft(before);
-    const again = launch(process.execPath, ["dev", "--port=0"], cwd);
+    const again = launch(["dev", "--port=0"], cwd);
     await again.says(/Ctrl-C stops everything/);
     expect(clusterFile(devDirectory(cwd)).nodes.map(({ name }) => name)).toEqual(left);
     expect(await output(["kv", "get", "greeting"], cwd)).toBe("hello");
     expect(await output(["kv", "list"], cwd)).toMatch(/greeting\s+2\s+1\s+5/);
     expect(await output(["dev", "add"], cwd)).toMatch(/^n5 +running/m);
-  });
-});
-
-describe.skipIf(oldNode === null)("the launcher, started by a Node.js that is too old", () => {
-  const old = oldNode ?? "";
-
-  it("passes on arguments, output and exit codes", async () => {
-    const help = launch(old, ["--help"], scratch.directory());
-    expect([await help.ended, help.output.startsWith("Usage: synod")]).toEqual([0, true]);
-    expect(await launch(old, ["explode"], scratch.directory()).ended).toBe(2);
-    expect(await launch(old, ["status"], scratch.directory()).ended).toBe(1);
-  });
-
-  it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)("passes %s on, and leaves no process", async (signal) => {
-    const cwd = scratch.directory();
-    const dev = await launchDev(old, cwd, "1");
-    const before = clusterFile(devDirectory(cwd));
-    dev.child.kill(signal);
-    expect(await dev.ended).toBe(0);
-    await expectNothingLeft(before);
-  });
-
-  it("stops the cluster even if it is killed", async () => {
-    const cwd = scratch.directory();
-    const dev = await launchDev(old, cwd, "1");
-    const before = clusterFile(devDirectory(cwd));
-    dev.child.kill("SIGKILL");
-    // Its child processes share its output pipes, so these close when the last process has ended.
-    expect(await dev.ended).toBe("SIGKILL");
-    await expectNothingLeft(before);
   });
 });

@@ -59,10 +59,7 @@ test("a sleep of a month ends, and moves all clocks, while the log's time never 
 test("simulate names each source in the guide's list, however it is imported, and the seed decides its value", () => {
   const guide = readFileSync(new URL("../../../docs/how-to/simulate.md", import.meta.url), "utf8");
   const list = /^- `Date\.now.*?\n\n/ms.exec(guide)?.[0] ?? "";
-  const isMissing = (call: string): boolean =>
-    (call.startsWith("Temporal") && !("Temporal" in globalThis)) ||
-    (call.includes("v7") && !("randomUUIDv7" in process.getBuiltinModule("node:crypto")));
-  const calls = (list.match(/(?<=`)[a-zA-Z][^`]*/g) ?? []).filter((call) => !isMissing(call));
+  const calls = list.match(/(?<=`)[a-zA-Z][^`]*/g) ?? [];
   const forms = calls.flatMap((call) => [
     call,
     ...(/^(crypto|process|os)\./.test(call) ? [`named_${call}`] : []),

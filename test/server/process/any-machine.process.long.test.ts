@@ -181,7 +181,7 @@ it("members leave their application's process as it was, and let it end", async 
     console.log(String(isSame));`;
   const agent = join(directory(), "agent.cjs");
   writeFileSync(agent, 'require("node:fs").writeSync(1, "agent\\n");');
-  const ended = await run(["--disable-warning=ExperimentalWarning", "--input-type=module", "--eval", program], {
+  const ended = await run(["--input-type=module", "--eval", program], {
     NODE_OPTIONS: `--require=${agent}`,
   });
   expect(ended).toEqual({ exit: 0, output: "agent\ntrue\n" });

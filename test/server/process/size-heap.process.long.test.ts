@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags, NODE_FLAGS } from "../../../src/server/process/size-heap.ts";
-import { findOldNode, Program, Scratch } from "../../harness/program.ts";
+import { Program, Scratch } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { bootstrapCluster } from "../../../src/local/bootstrap-cluster.ts";
 
@@ -29,13 +29,9 @@ async function quotaBytes(program: Program): Promise<number> {
 }
 
 describe("a member sizes its own heap", () => {
-  it.each([
-    { how: "this Node.js", entry: [process.execPath, MAIN] },
-    { how: "an old Node.js", entry: [findOldNode() ?? process.execPath, MAIN] },
-  ])("with 16 GiB it has a quota of more than 8 GiB, if $how starts it", async ({ entry }) => {
-    const program = await start([...entry, ...MEMBER, "--memory-mib=16384"]);
+  it("with 16 GiB it has a quota of more than 8 GiB", async () => {
+    const program = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=16384"]);
     expect(await quotaBytes(program)).toBeGreaterThan(8 * GIB);
-    // The output closes only when the member has ended, too.
     program.child.kill("SIGKILL");
     expect(await program.ended).toBe("SIGKILL");
   });

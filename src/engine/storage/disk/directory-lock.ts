@@ -11,6 +11,7 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { withPath } from "../errors.ts";
 
@@ -85,9 +86,6 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   requireWritable(path);
-  // Load SQLite here instead of importing it. Node.js 22 and 24 print a warning when it loads, which would otherwise
-  // also appear in commands that lock nothing.
-  const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
   const database = new DatabaseSync(path, { timeout: 0 });
   try {
     // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.

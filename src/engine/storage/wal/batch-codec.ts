@@ -89,7 +89,7 @@ export function encodeBatch(batch: Batch, place: BatchPlace, buffer = new Sector
     .u32(batch.recordCount)
     .u53(batch.synced.segment)
     .u53(batch.synced.offset)
-    .u32(checksumOf(batch.payload, seed));
+    .u32(crc32(batch.payload, seed));
   writer.u32(crc32OfFew(writer.view(), seed));
   assert(writer.length === HEADER_BYTES, "a batch header has a fixed size");
   return packSectors(writer.view(), batch.payload, tagOf(batch.sequence), buffer);
@@ -110,14 +110,6 @@ export function readBatch(segment: Uint8Array, place: BatchPlace, offset = place
   }
 }
 
-/**
- * The CRC-32 of a payload. An empty one is a special case, because the zlib of Node.js 22 and 24 can return 0 for it
- * instead of the seed.
- */
-function checksumOf(payload: Uint8Array, seed: number): number {
-  return payload.length === 0 ? seed : crc32(payload, seed);
-}
-
 function readWrittenBatch(segment: Uint8Array, offset: number, seed: number): BatchRead {
   const headerBytes = segment.subarray(offset, offset + HEADER_BYTES);
   const { header, payloadBytes, payloadChecksum } = readHeader(headerBytes, seed);
@@ -135,8 +127,7 @@ function readWrittenBatch(segment: Uint8Array, offset: number, seed: number): Ba
   if (torn) return { kind: "torn", sequence: header.sequence, end };
   const bytes = unpackSectors(segment, offset, count);
   const payload = bytes.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes);
-  if (checksumOf(payload, seed) !== payloadChecksum)
-    return { kind: "bad", why: "the payload does not match its checksum" };
+  if (crc32(payload, seed) !== payloadChecksum) return { kind: "bad", why: "the payload does not match its checksum" };
   if (!isZero(bytes, HEADER_BYTES + payloadBytes, count * SECTOR_PAYLOAD_BYTES))
     return { kind: "bad", why: "the padding is not zero" };
   return { kind: "batch", batch: { ...header, payload }, end };

@@ -1,0 +1,3 @@
+export const STAMP: string;
+export function describeSources(): string;
+export function isFresh(): boolean;
