@@ -5,6 +5,7 @@ import type { OwnPermissions, ClientLoad, OpenWatches } from "../../api/types.ts
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { type EtcdLogins, loginRequired } from "./anonymous.ts";
+import { AnonymousService } from "./anonymous-service.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "./authorize.ts";
@@ -57,7 +58,8 @@ export class AuthorizedClient implements AdmittedClient, Authority {
     this.#policy = host.policy;
     this.#permissions = host.policy.permissionsOf(principal);
     this.#reviewed = this.#permissions;
-    this.service = new AuthorizedService(host.service, this);
+    const service = "onOwnPort" in principal ? new AnonymousService(host.service, this) : host.service;
+    this.service = new AuthorizedService(service, this);
   }
 
   get permissions(): Permissions {

@@ -69,7 +69,7 @@ const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its p
 
 /**
  * The member's `Service`, restricted to one client's permissions. Every API calls this, so no route has to check keys
- * itself.
+ * itself. An anonymous client can lose its permissions while a call waits, which `AnonymousService` checks.
  */
 export class AuthorizedService implements Service {
   readonly #service: Service;
@@ -101,8 +101,6 @@ export class AuthorizedService implements Service {
     const puts = decoded === null || permissions.quotas.length === 0 ? [] : putsOf(decoded);
     this.#service.write(this.#prefixed(command, reserveFor(puts)), (outcome) => {
       if (outcome instanceof SynodError) return done(outcome);
-      // Withhold what a transaction has read, if a lagging member let it in after etcd's authentication was enabled.
-      if (this.#needsLogin && outcome.type === "transaction") return done(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
       if (logins && outcome.type === "denied") return done(loginRequired());
       if (outcome.type !== "refused") return done(outcome);
       if (outcome.limit === "ruleBytes") return explainQuota(this.#service, permissions.quotas, puts, done);
@@ -149,26 +147,16 @@ export class AuthorizedService implements Service {
     counters.reads += 1;
     const denial = permissions.write.isAll ? null : authorizeQuery(permissions, query);
     if (denial !== null) return done(this.#client.deny(denial));
-    this.#service.read(
-      query,
-      consistency,
-      (outcome) => {
-        // Check again after the read, because it may have waited for the entry that enabled etcd's authentication.
-        if (this.#needsLogin) return done(this.#client.deny({ action: "read" }));
-        const isChecked = query.type === "lease" && !permissions.read.isAll && !(outcome instanceof SynodError);
-        const isForeign = isChecked && hasForeignKeys(outcome, permissions.read);
-        done(isForeign ? this.#client.deny(FOREIGN_KEYS) : outcome);
-      },
-      job,
-    );
+    if (query.type !== "lease" || permissions.read.isAll) return this.#service.read(query, consistency, done, job);
+    const deliver: typeof done = (outcome) => {
+      const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, permissions.read);
+      done(isForeign ? this.#client.deny(FOREIGN_KEYS) : outcome);
+    };
+    this.#service.read(query, consistency, deliver, job);
   }
 
   holdHistory(transaction: Transaction): () => void {
     return this.#service.holdHistory(transaction);
-  }
-
-  get #needsLogin(): boolean {
-    return this.#client.logins?.areRequired === true;
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
@@ -181,7 +169,7 @@ export class AuthorizedService implements Service {
       throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
     }
     const watch = this.#service.watch(request, {
-      take: (batch) => this.#client.revocations === revocations && !this.#needsLogin && reader.take(batch),
+      take: (batch) => this.#client.revocations === revocations && reader.take(batch),
       ended: (error) => {
         forget();
         reader.ended(error);
@@ -216,20 +204,14 @@ export class AuthorizedService implements Service {
 
   async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
     if (only === "keyspace") return this.#export(consistency);
-    this.#client.require("backup", "take a backup");
-    const backup = await this.#service.backup(only, consistency);
-    if (!this.#needsLogin) return backup;
-    backup.release();
-    throw this.#client.deny({ action: "take a backup" });
+    // The route has logged an allowed request, so ask `require` only for the refusal.
+    if (!this.#client.permissions.backup) this.#client.require("backup", "take a backup");
+    return this.#service.backup(only, consistency);
   }
 
   archiving(): Archiving {
-    this.#client.require("archiver", "archive the log");
-    const archiving = this.#service.archiving();
-    return {
-      report: (report) => archiving.report(report),
-      readLog: (after) => archiving.readLog(after).finally(() => this.#client.require("client", "archive the log")),
-    };
+    if (!this.#client.permissions.backup) this.#client.require("archiver", "archive the log");
+    return this.#service.archiving();
   }
 
   /** An export can take minutes, so the permissions are checked again before each part. */

@@ -1,5 +1,4 @@
 import { type ArchiveReport, encodePage, MAX_ARCHIVE_NAME_CHARS, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
-import type { Service } from "../../api/service.ts";
 import { about, badRequest, boolean, integer, object, textLike, shape } from "../../base/input/checks.ts";
 import { decimal } from "./parameters.ts";
 import { type Route, route, RAW_BYTES } from "./routes.ts";
@@ -28,7 +27,7 @@ const reportBody = object<ArchiveReport>(
 );
 
 /** The routes that `synod backup run` calls. */
-export function archiveRoutes(service: Service): readonly Route[] {
+export function archiveRoutes(): readonly Route[] {
   return [
     route({
       id: "readLog",
@@ -39,11 +38,11 @@ export function archiveRoutes(service: Service): readonly Route[] {
       access: "archiver",
       query: AFTER,
       responds: { 200: { description: "A few MiB of the log at most.", content: RAW_BYTES } },
-      handler: async ({ slot, revision, checksum }, _request, reply) => {
+      handler: async ({ slot, revision, checksum }, { client }, reply) => {
         const isGiven = slot !== undefined && revision !== undefined && checksum !== undefined;
         if (!isGiven && (slot ?? revision ?? checksum) !== undefined)
           throw badRequest("Give either all of slot, revision and checksum, or none.");
-        const page = await service.archiving().readLog(isGiven ? { slot, revision, checksum } : null);
+        const page = await client.service.archiving().readLog(isGiven ? { slot, revision, checksum } : null);
         void reply.type("application/octet-stream");
         return encodePage(page);
       },
@@ -58,7 +57,7 @@ export function archiveRoutes(service: Service): readonly Route[] {
       bodyLimit: 8 * MAX_REPORTED_CHARS,
       body: reportBody,
       responds: shape({ leaderMs: integer }),
-      handler: ({ body }) => service.archiving().report(body),
+      handler: ({ body }, { client }) => client.service.archiving().report(body),
     }),
     route({
       id: "forgetArchive",
@@ -68,7 +67,7 @@ export function archiveRoutes(service: Service): readonly Route[] {
       internal: true,
       access: "backup",
       responds: shape({ leaderMs: integer }),
-      handler: () => service.archiving().report(null),
+      handler: (_input, { client }) => client.service.archiving().report(null),
     }),
   ];
 }

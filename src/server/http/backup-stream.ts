@@ -3,7 +3,6 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type TaskQueue, taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { type Route, route, RAW_BYTES } from "./routes.ts";
-import type { Service } from "../../api/service.ts";
 import { written } from "./written.ts";
 
 /** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */
@@ -22,12 +21,10 @@ export interface BackupTimes {
 
 /** Serves `GET /v1/backup`, one request at a time. */
 export class BackupStream {
-  readonly #service: Service;
   readonly #times: BackupTimes;
   #running = false;
 
-  constructor(service: Service, times: BackupTimes = { chunkMs: CHUNK_MS, backupMs: BACKUP_MS }) {
-    this.#service = service;
+  constructor(times: BackupTimes = { chunkMs: CHUNK_MS, backupMs: BACKUP_MS }) {
     this.#times = times;
   }
 
@@ -44,7 +41,7 @@ export class BackupStream {
           throw new SynodError("SYNOD_ERR_BUSY", "This member is writing another backup. Try again when it is done.");
         this.#running = true;
         try {
-          const { bytes, release } = await this.#service.backup();
+          const { bytes, release } = await request.client.service.backup();
           reply.hijack();
           const forget = request.client.onRevoked(() => reply.raw.destroy());
           await this.#send(reply.raw, bytes[Symbol.iterator](), taskQueueOf(request.socket))
