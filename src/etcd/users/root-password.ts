@@ -16,18 +16,11 @@ import { withEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import { ROOT } from "../../store/etcd-users/user-table.ts";
 import type { AuthState } from "./call-auth.ts";
 import { MAX_NEW_PASSWORD_BYTES, type Passwords } from "./passwords.ts";
+import { type Applied, type Plan, planRootPassword, type Progress } from "./root-password-plan.ts";
 
 const MAX_FILE_BYTES = 1_024;
 const STALE =
   "The cluster has another root password than this member's settings, and keeps it. Give this member the cluster's, or give all running members a new one.";
-
-/** The content of `root-password.json`. It is empty if the member cannot tell whether its password is old. */
-interface Applied {
-  /** The hash of the password that this member last applied. */
-  readonly own?: string;
-  /** The hash of root's password when this member last looked. */
-  readonly seen?: string;
-}
 
 export type AppliedPassword = SavedDocument<Applied>;
 
@@ -61,12 +54,7 @@ interface Member {
   catchUp(): Promise<void>;
 }
 
-/**
- * Enables authentication, and gives root the password from the member's settings.
- *
- * A member sets each password once, when its settings change, and remembers that across restarts. Members get a new
- * password at different times, so they would undo each other's change if each insisted on its own.
- */
+/** Enables authentication, and gives root the password from the member's settings if `planRootPassword` says so. */
 export class RootPassword {
   /** Why the configured password is not in use. It never contains the password. */
   problem: string | null = null;
@@ -74,12 +62,7 @@ export class RootPassword {
   readonly #member: Member;
   readonly #read: () => Promise<string>;
   readonly #asker = { job: new Job(new TaskQueue("root password")), signal: new AbortController().signal };
-  /** Whether root has the configured password, or a newer one. */
-  #isInForce = false;
-  /** The last password that this process has applied. */
-  #applied: string | null = null;
-  /** The hash of root's password after the WAL replay. It is used in place of `Applied.seen` if no record is saved. */
-  #hashAtStart = "";
+  #progress: Progress = { isInForce: false, applied: null, hashAtStart: "" };
   /** The last comparison of a password with root's, because bcrypt is too slow to repeat it every second. */
   #compared = { password: "", hash: "", matches: false };
   #attempt: Promise<void> | null = null;
@@ -97,7 +80,7 @@ export class RootPassword {
 
   /** Call this when the member has replayed its WAL, before it has heard from its peers. */
   started(): void {
-    this.#hashAtStart = this.#rootHash;
+    this.#progress = { ...this.#progress, hashAtStart: this.#rootHash };
   }
 
   get #rootHash(): string {
@@ -110,7 +93,7 @@ export class RootPassword {
    * so the member that brings restored data never accepts the backup's root password.
    */
   get isPending(): boolean {
-    return !this.#isInForce || !this.#member.auth.users.enabled;
+    return !this.#progress.isInForce || !this.#member.auth.users.enabled;
   }
 
   /** Makes one attempt, or joins the one that runs. Check `isPending` afterward. */
@@ -128,31 +111,30 @@ export class RootPassword {
     const password = await this.#read().catch(({ message }: Error) => this.#reportFailure(message));
     if (password === undefined) return;
     let own = host.appliedPassword.value?.own;
-    if (own === undefined || password !== this.#applied || this.isPending) {
-      const isApplied = own !== undefined && (await passwords.matches(password, own, this.#asker));
-      // Check the local state first, so that root can still rescue the data of a member restarted without a quorum.
-      const wasPending = this.isPending;
-      this.#isInForce ||= isApplied || (await this.#matches(password));
-      if (wasPending && !this.isPending) return;
+    if (own === undefined || password !== this.#progress.applied || this.isPending) {
+      const isOwn = own !== undefined && (await passwords.matches(password, own, this.#asker));
+      if ((await this.#plan(password, isOwn, false)) === "serve") return;
       await this.#member.catchUp();
-      const { revision, enabled } = this.#member.auth.users;
-      if (!enabled || !(isApplied || this.#wasAway || (await this.#matches(password)))) {
+      const { revision } = this.#member.auth.users;
+      if ((await this.#plan(password, isOwn, true)) === "set") {
         await this.#write(password, revision);
         if (!(await this.#matches(password))) return;
       }
-      if (own === undefined || !isApplied) own = await passwords.hash(password, this.#asker);
-      this.#applied = password;
-      this.#isInForce = true;
+      if (own === undefined || !isOwn) own = await passwords.hash(password, this.#asker);
+      this.#progress = { ...this.#progress, applied: password, isInForce: true };
     }
     await host.appliedPassword.save({ own, seen: this.#rootHash });
     this.#report((await this.#matches(password)) ? host.appliedPassword.problem : STALE);
   }
 
-  /** Whether root's password changed while this member was down, so that its configured password may be outdated. */
-  get #wasAway(): boolean {
-    const { value } = this.#member.host.appliedPassword;
-    if (this.#applied !== null) return false;
-    return value === null ? ![this.#rootHash, ""].includes(this.#hashAtStart) : value.seen !== this.#rootHash;
+  /** Collects the facts, and returns the next step. `isOwn` says whether this member has applied `password` before. */
+  async #plan(password: string, isOwn: boolean, isCaughtUp: boolean): Promise<Plan["step"]> {
+    const { auth, host } = this.#member;
+    const known = { saved: host.appliedPassword.value, isEnabled: auth.users.enabled, rootHash: this.#rootHash };
+    const matches = isOwn ? "own" : (await this.#matches(password)) ? "root" : "neither";
+    const { step, isInForce } = planRootPassword({ ...this.#progress, ...known, isCaughtUp, matches });
+    this.#progress = { ...this.#progress, isInForce };
+    return step;
   }
 
   async #matches(password: string): Promise<boolean> {
