@@ -24,12 +24,8 @@ export async function runStability(system: SynodSystem, load: LoadProcess, minut
 
 /** Runs `task` while a busy loop occupies each core. */
 export async function withBusyCores<T>(task: () => Promise<T>): Promise<T> {
-  const busy = Array.from({ length: availableParallelism() }, () =>
-    spawn(process.execPath, ["-e", "for (;;);"], { stdio: "ignore" }),
-  );
-  try {
-    return await task();
-  } finally {
-    for (const child of busy) child.kill("SIGKILL");
-  }
+  using busy = new DisposableStack();
+  for (let core = 0; core < availableParallelism(); core++)
+    busy.use(spawn(process.execPath, ["-e", "for (;;);"], { stdio: "ignore" }));
+  return await task();
 }

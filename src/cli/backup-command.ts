@@ -155,12 +155,9 @@ async function* requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlag
     const started = download({ url: new URL("/v1/backup", member), keys, timeoutMs: PART_MS });
     return { first: await started.next(), parts: started };
   });
-  try {
-    if (!first.done) yield first.value;
-    yield* parts;
-  } finally {
-    await parts.return();
-  }
+  await using rest = parts;
+  if (!first.done) yield first.value;
+  yield* rest;
 }
 
 /**

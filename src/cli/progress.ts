@@ -34,18 +34,15 @@ export async function withProgress<T>(
     const line = `synod: ${title}${state && `: ${state}`} (${Math.round((shownMs - startMs) / 1_000)} s)`;
     output.write(output.isTTY === true ? `${CLEAR_LINE}${line.slice(0, (output.columns || 80) - 1)}\r` : `${line}\n`);
   };
-  const timer = setInterval(show, everyMs).unref();
-  try {
-    return await work((next) => {
-      state = next;
-      if (next === null) clear();
-      // Also print progress here, because synchronous work keeps the interval timer from firing.
-      if (performance.now() - shownMs >= everyMs) show();
-    });
-  } finally {
-    clearInterval(timer);
-    clear();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(clear);
+  const timer = cleanUp.adopt(setInterval(show, everyMs).unref(), clearInterval);
+  return await work((next) => {
+    state = next;
+    if (next === null) clear();
+    // Also print progress here, because synchronous work keeps the interval timer from firing.
+    if (performance.now() - shownMs >= everyMs) show();
+  });
 }
 
 export const narrator: Narrator = {

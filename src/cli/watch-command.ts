@@ -77,7 +77,9 @@ async function watch(prefix: string, command: string[], flags: WatchFlags, self:
   });
   const controller = new AbortController();
   const [stop, { signal }] = [(): void => controller.abort(), controller];
-  const forget = runs ? onStopSignal(stop) : onSignals(["SIGINT", "SIGTERM"], stop);
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(runs ? onStopSignal(stop) : onSignals(["SIGINT", "SIGTERM"], stop));
+  cleanUp.defer(stop);
   void reportOutages(client, prefix, signal);
   try {
     if (runs) return await (await import("./watch-and-run.ts")).watchAndRun(client, prefix, command, flags, signal);
@@ -85,9 +87,6 @@ async function watch(prefix: string, command: string[], flags: WatchFlags, self:
     await printChanges(client, prefix, flags, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
-  } finally {
-    stop();
-    forget();
   }
 }
 

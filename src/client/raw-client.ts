@@ -112,8 +112,10 @@ export class RawClient implements CoordinationClient {
   }
 
   async untilChanged(range: RangeName, after: number, signal: AbortSignal, maxGapMs?: number): Promise<void> {
-    const over = new EitherSignal(signal);
+    using over = new EitherSignal(signal);
     let endGap: Cancel | undefined;
+    using cleanUp = new DisposableStack();
+    cleanUp.defer(() => endGap?.());
     const continuity = {
       waitsForRoom: false,
       begun: () => (endGap = void endGap?.()),
@@ -123,13 +125,8 @@ export class RawClient implements CoordinationClient {
     };
     const from = { revision: after + 1, skip: 0 };
     const request = { ...rangeOf(range), from, previous: false, only: "leased", continuity } as const;
-    try {
-      for await (const parts of new LiveChanges(this.calls.watchHost, request, () => true, over.signal).parts())
-        if (parts.some(({ changes }) => changes.length > 0)) return;
-    } finally {
-      endGap?.();
-      over.end();
-    }
+    for await (const parts of new LiveChanges(this.calls.watchHost, request, () => true, over.signal).parts())
+      if (parts.some(({ changes }) => changes.length > 0)) return;
     signal.throwIfAborted();
   }
 

@@ -16,18 +16,14 @@ const MAX_ATTEMPTS = 200;
  * connection could take the port of a node while that node is down. Throws `SYNOD_ERR_INTERNAL` if no port is free.
  */
 export async function findPorts(host: string, wanted: readonly (number | null)[]): Promise<number[]> {
-  const held: Server[] = [];
-  try {
-    const ports: number[] = [];
-    for (const port of wanted) {
-      const server = (port === null ? null : await tryListen(host, port)) ?? (await listenAnywhere(host));
-      held.push(server);
-      ports.push((server.address() as AddressInfo).port);
-    }
-    return ports;
-  } finally {
-    await Promise.all(held.map((server) => new Promise((closed) => server.close(closed))));
+  await using held = new AsyncDisposableStack();
+  const ports: number[] = [];
+  for (const port of wanted) {
+    const server = (port === null ? null : await tryListen(host, port)) ?? (await listenAnywhere(host));
+    held.use(server);
+    ports.push((server.address() as AddressInfo).port);
   }
+  return ports;
 }
 
 /**

@@ -95,12 +95,10 @@ export class BackupDirectory implements BackupStore {
         throw error.code === "EEXIST" ? nameClaimed(path, claim) : error;
       }),
     );
-    try {
-      if (existsSync(path)) throw nameTaken(path);
-      await this.#publish(staged, path);
-    } finally {
-      await rm(claim).catch(() => {});
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => rm(claim).catch(() => {}));
+    if (existsSync(path)) throw nameTaken(path);
+    await this.#publish(staged, path);
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {

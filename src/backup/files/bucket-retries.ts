@@ -60,20 +60,18 @@ export function wasRefused(error: unknown): boolean {
 
 async function tryOnce<T>(idleMs: number, request: (attempt: Attempt) => Promise<T>): Promise<T> {
   const abort = new AbortController();
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => abort.abort());
   const idle = Promise.withResolvers<never>();
   const timer = setTimeout(() => idle.reject(new Error(`no response for ${idleMs} ms`)), idleMs);
+  cleanUp.adopt(timer, clearTimeout);
   async function* track(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
       timer.refresh();
       yield part;
     }
   }
-  try {
-    return await Promise.race([request({ abortSignal: abort.signal, track }), idle.promise]);
-  } finally {
-    clearTimeout(timer);
-    abort.abort();
-  }
+  return await Promise.race([request({ abortSignal: abort.signal, track }), idle.promise]);
 }
 
 /** The HTTP status in an SDK error, or undefined if there was no response. */

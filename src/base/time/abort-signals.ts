@@ -51,7 +51,7 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefine
  * A signal that is aborted when any of its sources is. Unlike `AbortSignal.any`, it leaves nothing behind for the
  * garbage collector when it ends, which makes it several times faster for short-lived signals.
  */
-export class EitherSignal {
+export class EitherSignal implements Disposable {
   readonly #controller = new AbortController();
   readonly #links: Cancel[] = [];
   readonly #listeners = new Set<() => void>();
@@ -78,5 +78,9 @@ export class EitherSignal {
   /** Detaches from the sources, so that they no longer abort this signal. */
   end(): void {
     for (const unlink of this.#links.splice(0)) unlink();
+  }
+
+  [Symbol.dispose](): void {
+    this.end();
   }
 }

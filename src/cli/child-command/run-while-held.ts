@@ -53,46 +53,40 @@ export async function runWhileHeld(
   const watchdog = new Watchdog(lock.key, runId);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
   const stop = new AbortController();
-  const interrupted = new EitherSignal(stop.signal, lock.lost);
-  const cleanUp = [
-    lock.onRenewed(extend),
-    onStopSignal((signal) => stop.abort(signal)),
-    () => watchdog.stop(),
-    () => thread.close(),
-  ];
-  try {
-    extend();
-    // Wait for the watchdog, which kills the job before the lock expires even if synod hangs or dies.
-    await Promise.all([watchdog.ready, thread.ready]);
-    // Check that the lock is still held, because this process may have been suspended since it took the lock.
-    const isHeld = await isConfirmed(lock);
-    if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
-    if (!isHeld) return null;
-    const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
-    const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots), thread);
-    extend();
-    cleanUp.push(job.forwardSignals());
-    let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
-    if (failsIfStopped && outcome === 0) await pause(systemClock, LATE_SIGNAL_MS, interrupted.signal);
-    if (failsIfStopped && outcome === 0 && stop.signal.aborted) {
-      printNotice(
-        `synod: the command exited with 0, but synod got ${stop.signal.reason}. That is no success, so it may run again.\n`,
-      );
-      outcome = exitCodeOf(stop.signal.reason);
-    }
-    if (waitsForJob && outcome === 0 && !stop.signal.aborted) {
-      const hasEnded = await waitForJob(job, interrupted.signal);
-      if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
-      if (watchdog.hasFired) outcome = null;
-    }
-    // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the job.
-    if (!(await isConfirmed(lock))) outcome = null;
-    await endJob(job, lock);
-    return outcome;
-  } finally {
-    interrupted.end();
-    for (const step of cleanUp) step();
+  using interrupted = new EitherSignal(stop.signal, lock.lost);
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => thread.close());
+  cleanUp.defer(() => watchdog.stop());
+  cleanUp.defer(lock.onRenewed(extend));
+  cleanUp.defer(onStopSignal((signal) => stop.abort(signal)));
+  extend();
+  // Wait for the watchdog, which kills the job before the lock expires even if synod hangs or dies.
+  await Promise.all([watchdog.ready, thread.ready]);
+  // Check that the lock is still held, because this process may have been suspended since it took the lock.
+  const isHeld = await isConfirmed(lock);
+  if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
+  if (!isHeld) return null;
+  const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
+  const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots), thread);
+  extend();
+  cleanUp.defer(job.forwardSignals());
+  let outcome = await Promise.race([job.exitCode, untilAborted(lock.lost).then(() => null)]);
+  if (failsIfStopped && outcome === 0) await pause(systemClock, LATE_SIGNAL_MS, interrupted.signal);
+  if (failsIfStopped && outcome === 0 && stop.signal.aborted) {
+    printNotice(
+      `synod: the command exited with 0, but synod got ${stop.signal.reason}. That is no success, so it may run again.\n`,
+    );
+    outcome = exitCodeOf(stop.signal.reason);
   }
+  if (waitsForJob && outcome === 0 && !stop.signal.aborted) {
+    const hasEnded = await waitForJob(job, interrupted.signal);
+    if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
+    if (watchdog.hasFired) outcome = null;
+  }
+  // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the job.
+  if (!(await isConfirmed(lock))) outcome = null;
+  await endJob(job, lock);
+  return outcome;
 }
 
 function isConfirmed(lock: HeldLock): Promise<boolean> {

@@ -16,23 +16,21 @@ const PATIENCE_MS = 200;
  */
 export async function chooseAmong(urls: readonly string[]): Promise<string | null> {
   const chosen = new AbortController();
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => chosen.abort());
   const others = patience(PROBE_MS);
   const asked: Promise<boolean | null>[] = [];
-  try {
-    for (const url of urls) {
-      const answer = isReady(url, AbortSignal.any([chosen.signal, others.signal]));
-      void answer.then((ready) => ready !== null && others.answered());
-      asked.push(answer);
-      if ((await Promise.race([answer, pause(PATIENCE_MS, null, { ref: false })])) === true) return url;
-    }
-    const late = asked.map(async (answer, index) => ((await answer) === true ? urls[index] : Promise.reject()));
-    const ready = await Promise.any(late).catch(() => null);
-    if (ready !== null && ready !== undefined) return ready;
-    const answers = await Promise.all(asked);
-    return await firstParticipating(urls.filter((_url, index) => answers[index] === false));
-  } finally {
-    chosen.abort();
+  for (const url of urls) {
+    const answer = isReady(url, AbortSignal.any([chosen.signal, others.signal]));
+    void answer.then((ready) => ready !== null && others.answered());
+    asked.push(answer);
+    if ((await Promise.race([answer, pause(PATIENCE_MS, null, { ref: false })])) === true) return url;
   }
+  const late = asked.map(async (answer, index) => ((await answer) === true ? urls[index] : Promise.reject()));
+  const ready = await Promise.any(late).catch(() => null);
+  if (ready !== null && ready !== undefined) return ready;
+  const answers = await Promise.all(asked);
+  return await firstParticipating(urls.filter((_url, index) => answers[index] === false));
 }
 
 async function firstParticipating(urls: readonly string[]): Promise<string | null> {

@@ -19,7 +19,10 @@ export interface Download {
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
   const { url, timeoutMs, keys } = options;
   const abort = new EitherSignal(options.signal);
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => abort.abort());
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
+  cleanUp.adopt(late, clearTimeout);
   try {
     const response = await defaultFetch(keys)(url.href, { signal: abort.signal });
     const { status, headers } = response;
@@ -30,8 +33,5 @@ export async function* download(options: Download): AsyncGenerator<Uint8Array, v
     }
   } catch (error) {
     throw noAnswer({ method: "GET", url, timeoutMs }, error);
-  } finally {
-    clearTimeout(late);
-    abort.abort();
   }
 }

@@ -39,7 +39,10 @@ export interface FollowOptions {
 export async function followStream(options: FollowOptions): Promise<void> {
   const { url, keys, lastEventId, onOpen, onEvent, idleMs, bytesPerMs } = options;
   const over = new EitherSignal(options.signal);
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => over.abort());
   const idle = idleMs === undefined ? undefined : setTimeout(() => over.abort(), idleMs);
+  cleanUp.adopt(idle, clearTimeout);
   const headers = { accept: "text/event-stream", ...(lastEventId !== undefined && { "last-event-id": lastEventId }) };
   try {
     const { status, body } = await fetchWith(defaultCredentials(keys), DIAL_MS)(url, { headers, signal: over.signal });
@@ -65,8 +68,5 @@ export async function followStream(options: FollowOptions): Promise<void> {
     }
   } catch {
     // Ignore the error, because the caller reconnects regardless of what ended the stream.
-  } finally {
-    clearTimeout(idle);
-    over.abort();
   }
 }

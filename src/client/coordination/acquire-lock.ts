@@ -46,26 +46,22 @@ export async function acquire(
   if (name === "")
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The name of a lock or an election must not be empty.");
   const { client, clock } = context;
-  const wait = new Wait(context, options);
+  using wait = new Wait(context, options);
   const shared = options.lease !== undefined;
   const untilWanted = renewWhileGate(context, shared ? {} : options);
-  try {
-    for (;;) {
-      const lease = options.lease ?? new KeptLease(context, options);
-      const contender = new Contender(client, { name, limit, value, lease, shared, onlyIfFree: options.waitMs === 0 });
-      const place = { lease, contender, shared };
-      try {
-        await untilFirst(context, place, wait, untilWanted);
-        return place;
-      } catch (error) {
-        await giveUp(context, place);
-        wait.signal.throwIfAborted();
-        if (!isLoss(error) || (shared && !lease.held)) throw error;
-      }
-      await pause(clock, AGAIN_MS, wait.signal);
+  for (;;) {
+    const lease = options.lease ?? new KeptLease(context, options);
+    const contender = new Contender(client, { name, limit, value, lease, shared, onlyIfFree: options.waitMs === 0 });
+    const place = { lease, contender, shared };
+    try {
+      await untilFirst(context, place, wait, untilWanted);
+      return place;
+    } catch (error) {
+      await giveUp(context, place);
+      wait.signal.throwIfAborted();
+      if (!isLoss(error) || (shared && !lease.held)) throw error;
     }
-  } finally {
-    wait.end();
+    await pause(clock, AGAIN_MS, wait.signal);
   }
 }
 
@@ -180,7 +176,7 @@ function isLoss(error: unknown): boolean {
 }
 
 /** The timeout for an acquisition, and the error to throw when it expires. */
-class Wait {
+class Wait implements Disposable {
   readonly retries: RetryOptions;
   /** Whether the caller takes only a free lock. */
   readonly isNone: boolean;
@@ -219,7 +215,7 @@ class Wait {
     this.#failure = "SYNOD_ERR_LOCK_HELD";
   }
 
-  end(): void {
+  [Symbol.dispose](): void {
     this.#cancelTimeout();
     this.#over.end();
   }

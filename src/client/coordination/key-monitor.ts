@@ -31,7 +31,7 @@ export class KeyMonitor {
   /** Retries `read` through outages and denials of access. Rejects with `SYNOD_ERR_LOCK_LOST` after one TTL. */
   async read<T>(stop: AbortSignal, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock } = this.#context;
-    const over = new EitherSignal(stop);
+    using over = new EitherSignal(stop);
     const { signal } = over;
     let why = "";
     const onRetry = ({ message }: SynodError): void => void (why = ` ${message}`);
@@ -39,13 +39,10 @@ export class KeyMonitor {
     const cancel = clock.schedule(this.#ttlMs - AGAIN_MS, () =>
       over.abort(new SynodError("SYNOD_ERR_LOCK_LOST", `Its key could not be read for a whole TTL.${why}`)),
     );
-    try {
-      const mostMs = RETRY_AFTER * this.#ttlMs;
-      return await untilSuccess({ clock, signal, onRetry, mostMs, despiteDenials: true }, () => read(signal));
-    } finally {
-      cancel();
-      over.end();
-    }
+    using cleanUp = new DisposableStack();
+    cleanUp.defer(cancel);
+    const mostMs = RETRY_AFTER * this.#ttlMs;
+    return await untilSuccess({ clock, signal, onRetry, mostMs, despiteDenials: true }, () => read(signal));
   }
 
   /**

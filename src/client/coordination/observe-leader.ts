@@ -39,7 +39,7 @@ export async function* watchLeader(
   name: string,
   stops: readonly (AbortSignal | undefined)[],
 ): AsyncGenerator<Leader | null, void, undefined> {
-  const over = new EitherSignal(closed, ...stops);
+  using over = new EitherSignal(closed, ...stops);
   const { signal } = over;
   let previous: Leader | null | undefined;
   try {
@@ -55,7 +55,5 @@ export async function* watchLeader(
     }
   } catch (error) {
     if (!signal.aborted) throw error;
-  } finally {
-    over.end();
   }
 }

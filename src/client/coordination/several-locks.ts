@@ -32,7 +32,7 @@ export async function withLocks<V, T>(
   const endMs = clock.nowMs() + (options.waitMs ?? Infinity);
   // Ends the waits for the second and later locks when the caller aborts or the client closes. They are nested in the
   // first lock, and asking a lock's function to stop does not end its nested waits.
-  const stop = new EitherSignal(endOfWork(scope), options.signal);
+  using stop = new EitherSignal(endOfWork(scope), options.signal);
   let hasStarted = false;
   const takeNext = (outer: Scope<V>, taken: Taken, borrowed: Pick<typeof options, "lease"> = {}): T | Promise<T> => {
     const name = sorted[taken.length];
@@ -45,20 +45,16 @@ export async function withLocks<V, T>(
     const wait = endMs === Infinity ? {} : { waitMs: Math.max(0, endMs - clock.nowMs()) };
     return withLock(outer, name, inside, { ...options, ...borrowed, ...wait, signal: stop.signal });
   };
-  try {
-    for (;;) {
-      try {
-        return await takeNext(scope, []);
-      } catch (error) {
-        if (hasStarted) throw error;
-        stop.signal.throwIfAborted();
-        // If one lock was lost while we waited for the others, start over on a new lease. Throw instead if the caller
-        // supplied the lease, because we cannot replace it.
-        if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
-      }
+  for (;;) {
+    try {
+      return await takeNext(scope, []);
+    } catch (error) {
+      if (hasStarted) throw error;
+      stop.signal.throwIfAborted();
+      // If one lock was lost while we waited for the others, start over on a new lease. Throw instead if the caller
+      // supplied the lease, because we cannot replace it.
+      if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
     }
-  } finally {
-    stop.end();
   }
 }
 

@@ -18,24 +18,20 @@ export async function whileLeading<V, T>(
   work: Work<V, T>,
   options: WithLeaseId<LockedTaskOptions>,
 ): Promise<T | undefined> {
-  const stop = new EitherSignal(scope.ended, options.signal);
-  try {
-    while (!stop.signal.aborted) {
-      const task = newLockedTask(scope, name, { ...options, signal: stop.signal });
-      try {
-        return await task.run(work);
-      } catch (cause) {
-        if (task.interruption === null) throw cause;
-        if (task.interruption === "trouble") {
-          const message = `The function of ${JSON.stringify(task.name)} has failed, and may run again.`;
-          const detail = cause instanceof Error ? ` ${cause.message}` : "";
-          task.warn("SYNOD_ERR_UNREACHABLE", message + detail, { cause });
-        }
+  using stop = new EitherSignal(scope.ended, options.signal);
+  while (!stop.signal.aborted) {
+    const task = newLockedTask(scope, name, { ...options, signal: stop.signal });
+    try {
+      return await task.run(work);
+    } catch (cause) {
+      if (task.interruption === null) throw cause;
+      if (task.interruption === "trouble") {
+        const message = `The function of ${JSON.stringify(task.name)} has failed, and may run again.`;
+        const detail = cause instanceof Error ? ` ${cause.message}` : "";
+        task.warn("SYNOD_ERR_UNREACHABLE", message + detail, { cause });
       }
-      await pause(scope.raw.calls.clock, AGAIN_MS, stop.signal);
     }
-    return undefined;
-  } finally {
-    stop.end();
+    await pause(scope.raw.calls.clock, AGAIN_MS, stop.signal);
   }
+  return undefined;
 }

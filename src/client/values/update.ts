@@ -33,7 +33,7 @@ export async function update<V>(
   const [name, wholeKey] = [scope.namespace.name(key), keyText(key)];
   const queue = `updates of ${JSON.stringify(wholeKey)}`;
   const left = raw.calls.deadline(options);
-  const late = new EitherSignal(options.signal);
+  using late = new EitherSignal(options.signal);
   let conflicts = 0;
   const cancelTimeout = clock.schedule(left().timeoutMs, () => {
     const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed. Updates of one key run one at a time, so spread a high rate over several keys.`;
@@ -63,16 +63,13 @@ export async function update<V>(
       late.signal.throwIfAborted();
     }
   };
-  try {
-    // A signal does not tell how much time it leaves, so such a call has none to spare.
-    const spareMs = options.signal === undefined ? PACED_SHARE * left().timeoutMs : 0;
-    await pacer.pause(wholeKey, spareMs, clock, scope.coordination.lifeCycles.closing);
-    // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
-    return await limiter.take(queue, MAX_CALLS, late.signal, attempts);
-  } finally {
-    cancelTimeout();
-    late.end();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(cancelTimeout);
+  // A signal does not tell how much time it leaves, so such a call has none to spare.
+  const spareMs = options.signal === undefined ? PACED_SHARE * left().timeoutMs : 0;
+  await pacer.pause(wholeKey, spareMs, clock, scope.coordination.lifeCycles.closing);
+  // Updates of one key run one at a time, because n concurrent updates would conflict and need about n² attempts.
+  return await limiter.take(queue, MAX_CALLS, late.signal, attempts);
 }
 
 function wholeValue<V>(scope: Scope<V>, item: RangeItem): V {

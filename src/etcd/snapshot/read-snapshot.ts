@@ -31,15 +31,13 @@ export interface EtcdSnapshot {
 
 /** Like `readSnapshot`. It blocks until it is done. Throws `SYNOD_ERR_BAD_REQUEST` if the file cannot be read. */
 export function readSnapshotFile(path: string, onRead: (bytes: number) => void = () => {}): EtcdSnapshot {
-  let file: number | undefined;
+  using cleanUp = new DisposableStack();
   try {
-    file = openSync(path, "r");
+    const file = cleanUp.adopt(openSync(path, "r"), closeSync);
     return readSnapshot(sourceOf(file, onRead));
   } catch (error) {
     if (!(error instanceof Error && "syscall" in error)) throw error;
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${path}: ${error.message}`);
-  } finally {
-    if (file !== undefined) closeSync(file);
   }
 }
 

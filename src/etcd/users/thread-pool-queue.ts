@@ -32,12 +32,9 @@ export class ThreadPoolQueue {
       if (withdraw()) seat.reject(signal.reason);
     };
     signal.addEventListener("abort", cancel);
-    const leave = await seat.promise;
+    using cleanUp = new DisposableStack();
+    cleanUp.defer(await seat.promise);
     signal.removeEventListener("abort", cancel);
-    try {
-      return await work();
-    } finally {
-      leave();
-    }
+    return await work();
   }
 }

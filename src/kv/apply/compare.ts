@@ -20,25 +20,24 @@ export async function sideBySide(
   wantedKeys: Keys,
   each: (sides: Sides) => Promise<void>,
 ): Promise<Record<"now" | "wanted", Source>> {
-  try {
-    let [now, wanted] = [await nowKeys.next(), await wantedKeys.next()];
-    while (now.done !== true || wanted.done !== true) {
-      const order = now.done === true ? 1 : wanted.done === true ? -1 : compareKeys(now.value.key, wanted.value.key);
-      const [left, right] = [now.value as KeyState, wanted.value as KeyState];
-      await each({
-        key: (order <= 0 ? left : right).key,
-        now: order <= 0 ? left : null,
-        wanted: order >= 0 ? right : null,
-      });
-      if (order <= 0) now = await nowKeys.next();
-      if (order >= 0) wanted = await wantedKeys.next();
-    }
-    return { now: now.value, wanted: wanted.value };
-  } finally {
-    // Finish both generators, so that they close their files after an error too. Node.js ends the process if it garbage
-    // collects an open file handle.
-    await Promise.all([nowKeys.return({ revision: 0 }), wantedKeys.return({ revision: 0 })]);
+  // Finish both generators, so that they close their files after an error too. Node.js ends the process if it garbage
+  // collects an open file handle.
+  await using generators = new AsyncDisposableStack();
+  generators.use(wantedKeys);
+  generators.use(nowKeys);
+  let [now, wanted] = [await nowKeys.next(), await wantedKeys.next()];
+  while (now.done !== true || wanted.done !== true) {
+    const order = now.done === true ? 1 : wanted.done === true ? -1 : compareKeys(now.value.key, wanted.value.key);
+    const [left, right] = [now.value as KeyState, wanted.value as KeyState];
+    await each({
+      key: (order <= 0 ? left : right).key,
+      now: order <= 0 ? left : null,
+      wanted: order >= 0 ? right : null,
+    });
+    if (order <= 0) now = await nowKeys.next();
+    if (order >= 0) wanted = await wantedKeys.next();
   }
+  return { now: now.value, wanted: wanted.value };
 }
 
 /** The write that makes the two sides equal. Null if they are, or if the key must be skipped. */

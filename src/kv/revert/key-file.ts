@@ -32,19 +32,16 @@ export function stateOf({ key, value, modRevision, lease }: RangeItem): KeyState
 }
 
 export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
+  // Close `keys` even after an error, so that it can clean up a Kubernetes job that it started to read an archive.
+  await using source = keys;
   let part = "";
-  try {
-    for (let exportedKeys = 0; ; exportedKeys++) {
-      const next = await keys.next();
-      if (next.done === true) return yield Buffer.from(part + endLine({ ...next.value, exportedKeys }));
-      part += pairLine(next.value);
-      if (part.length < PART_BYTES) continue;
-      yield Buffer.from(part);
-      part = "";
-    }
-  } finally {
-    // Close `keys` even after an error, so that it can clean up a Kubernetes job that it started to read an archive.
-    await keys.return({ revision: 0 });
+  for (let exportedKeys = 0; ; exportedKeys++) {
+    const next = await source.next();
+    if (next.done === true) return yield Buffer.from(part + endLine({ ...next.value, exportedKeys }));
+    part += pairLine(next.value);
+    if (part.length < PART_BYTES) continue;
+    yield Buffer.from(part);
+    part = "";
   }
 }
 

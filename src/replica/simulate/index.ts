@@ -41,14 +41,12 @@ export async function simulate<State, Command, Result, Q>(
   const checked = checkOptions(options, "options");
   // Drain promises with a MessageChannel: its message arrives after all continuations, and fake timers cannot delay it.
   const { port1, port2 } = new MessageChannel();
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => port1.close());
   let drained = (): void => {};
   port1.on("message", () => drained());
   const drainPromises = (): Promise<void> => new Promise((resolve) => ((drained = resolve), port2.postMessage(0)));
-  try {
-    return await search(checked, (seed) => run(machine, checked, seed, drainPromises));
-  } finally {
-    port1.close();
-  }
+  return await search(checked, (seed) => run(machine, checked, seed, drainPromises));
 }
 
 async function search(

@@ -40,16 +40,13 @@ export class BackupStream {
         if (this.#running)
           throw new SynodError("SYNOD_ERR_BUSY", "This member is writing another backup. Try again when it is done.");
         this.#running = true;
-        try {
-          const { bytes, release } = await request.client.service.backup();
-          reply.hijack();
-          const forget = request.client.onRevoked(() => reply.raw.destroy());
-          await this.#send(reply.raw, bytes[Symbol.iterator](), taskQueueOf(request.socket))
-            .finally(release)
-            .finally(forget);
-        } finally {
-          this.#running = false;
-        }
+        using cleanUp = new DisposableStack();
+        cleanUp.defer(() => (this.#running = false));
+        const { bytes, release } = await request.client.service.backup();
+        cleanUp.defer(release);
+        reply.hijack();
+        cleanUp.defer(request.client.onRevoked(() => reply.raw.destroy()));
+        await this.#send(reply.raw, bytes[Symbol.iterator](), taskQueueOf(request.socket));
       },
     });
   }
@@ -61,8 +58,10 @@ export class BackupStream {
   async #send(response: ServerResponse, parts: Iterator<Uint8Array>, taskQueue: TaskQueue): Promise<void> {
     const { chunkMs, backupMs } = this.#times;
     const cut = (): void => void response.destroy();
-    const end = setTimeout(cut, backupMs);
-    const chunk = setTimeout(cut, chunkMs);
+    using cleanUp = new DisposableStack();
+    cleanUp.defer(() => parts.return?.());
+    cleanUp.adopt(setTimeout(cut, backupMs), clearTimeout);
+    const chunk = cleanUp.adopt(setTimeout(cut, chunkMs), clearTimeout);
     response.writeHead(200, { "content-type": "application/octet-stream" });
     try {
       let dueMs = performance.now();
@@ -80,10 +79,6 @@ export class BackupStream {
     } catch (error) {
       response.destroy();
       throw error;
-    } finally {
-      parts.return?.();
-      clearTimeout(end);
-      clearTimeout(chunk);
     }
   }
 }

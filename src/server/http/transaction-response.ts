@@ -49,7 +49,7 @@ export function respondToTransaction(
  * error after the headers were sent closes the connection, so the client sees incomplete JSON.
  */
 async function stream(reply: FastifyReply, transaction: Transaction, bare: Outcome, cursors: Cursors): Promise<void> {
-  const context = contextOf(reply);
+  using context = contextOf(reply);
   const headers = { ...reply.getHeaders(), "content-type": "application/json; charset=utf-8" } as OutgoingHttpHeaders;
   const start = (): FastifyReply["raw"] => (reply.sent ? reply.raw : reply.hijack().raw.writeHead(200, headers));
   try {
@@ -64,9 +64,6 @@ async function stream(reply: FastifyReply, transaction: Transaction, bare: Outco
   } catch (error) {
     if (!reply.sent) throw resultLost(bare, error);
     reply.raw.destroy();
-  } finally {
-    // Tests run a member from its sources on Node.js 22, which cannot parse `using`.
-    context[Symbol.dispose]();
   }
 }
 

@@ -9,15 +9,10 @@ import { type ListenAddress, listenOn } from "../../net/listen.ts";
  */
 export async function tryPorts(addresses: readonly ListenAddress[], data: string): Promise<void> {
   if (existsSync(data)) return;
-  const servers = [];
-  try {
-    for (const address of addresses) {
-      if ("path" in address && dirname(resolve(address.path)) === resolve(data)) continue;
-      const server = createServer((socket) => socket.destroy());
-      servers.push(server);
-      await listenOn(server, address);
-    }
-  } finally {
-    await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))));
+  await using servers = new AsyncDisposableStack();
+  for (const address of addresses) {
+    if ("path" in address && dirname(resolve(address.path)) === resolve(data)) continue;
+    const server = servers.use(createServer((socket) => socket.destroy()));
+    await listenOn(server, address);
   }
 }

@@ -63,12 +63,8 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    const directory = await whenFilesAreFree(() => openFile(path, "r"), this.#waiting);
-    try {
-      await directory.sync().catch((error: unknown) => Promise.reject(withPath(error, path)));
-    } finally {
-      await directory.close();
-    }
+    await using directory = await whenFilesAreFree(() => openFile(path, "r"), this.#waiting);
+    await directory.sync().catch((error: unknown) => Promise.reject(withPath(error, path)));
   }
 
   durableWriter(): DurableWriter {
