@@ -118,7 +118,7 @@ function unguardedWrites(history: readonly Change[]): readonly string[] {
     const { key, value, revision } = change;
     const [holder] = queue.values();
     if (value === null) queue.delete(key);
-    else if (isContender(change)) queue.set(key, queue.get(key) ?? revision);
+    else if (isContender(change)) queue.getOrInsert(key, revision);
     else if (key === GUARDED_KEY && Number.parseInt(value) !== holder)
       unguarded.push(`${describe(change)}, while ${holder === undefined ? "nobody" : `token ${holder}`} held the lock`);
   }
@@ -130,8 +130,7 @@ function sharedTokens(history: readonly Change[]): readonly string[] {
   return history.flatMap((change) => {
     if (change.key !== GUARDED_KEY || change.value === null) return [];
     const [token = "", holder = ""] = change.value.split(" ");
-    if (!holders.has(token)) holders.set(token, holder);
-    return holders.get(token) === holder ? [] : `${describe(change)}, with the token of another holder`;
+    return holders.getOrInsert(token, holder) === holder ? [] : `${describe(change)}, with the token of another holder`;
   });
 }
 

@@ -59,8 +59,7 @@ function namesByText<T extends { readonly name: string }>(
   textsOf: (item: T) => readonly string[],
 ) {
   const names = new Map<string, Set<string>>();
-  for (const item of items)
-    for (const text of textsOf(item)) names.set(text, (names.get(text) ?? new Set<string>()).add(item.name));
+  for (const item of items) for (const text of textsOf(item)) names.getOrInsert(text, new Set()).add(item.name);
   return [...names].map(([text, some]) => ({ text, names: [...some].join(", "), several: some.size > 1 }));
 }
 

@@ -82,23 +82,26 @@ export class AgentStates {
   }
 
   #message(message: Message): Message {
-    return cached(this.#messages, json(message), () => message);
+    return this.#messages.getOrInsertComputed(json(message), () => message);
   }
 
   #state(name: Name, agent: Agent, sent: readonly Message[], history: readonly Input[]): AgentState {
     const id = this.#states.size;
     if (id > MAX_AGENT_STATES) throw new Error("An agent has too many states. Does a field grow without end?");
     const key = `${name} ${json(agent)} ${sent.map(json).toSorted()}`;
-    return cached(this.#states, key, () => ({ id, name, agent, sent, history, moves: new Map(), twins: null }));
+    return this.#states.getOrInsertComputed(key, () => ({
+      id,
+      name,
+      agent,
+      sent,
+      history,
+      moves: new Map(),
+      twins: null,
+    }));
   }
 }
 
 /** Plain JSON would hide the contents of a set or a map that an edit adds. */
 function json(data: unknown): string {
   return JSON.stringify(data, (_key, value) => (value instanceof Set || value instanceof Map ? [...value] : value));
-}
-
-export function cached<T>(cache: Map<string, T>, key: string, make: () => T): T {
-  if (!cache.has(key)) cache.set(key, make());
-  return cache.get(key) as T;
 }

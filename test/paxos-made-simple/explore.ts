@@ -3,7 +3,7 @@
 // so a crash is the same as lost messages.
 import { agentsOf, type Input, type Name, rowOf, type Step, VALUES } from "../../src/paxos-made-simple/agents.ts";
 import type * as Paxos from "../../src/paxos-made-simple/paxos.ts";
-import { type AgentState, AgentStates, cached } from "./agent-states.ts";
+import { type AgentState, AgentStates } from "./agent-states.ts";
 
 /** An edit can make the states endless, for example with a counter. */
 const MAX_STATES = 2_000_000;
@@ -98,7 +98,7 @@ class Explorer {
   /** Checks the three safety requirements of section 2.1. They depend only on the votes so far. */
   #verdict({ agents }: State, maxSteps: number): Counterexample | null {
     const votes = agents.flatMap(({ sent }) => sent.filter((message) => message.type === "accepted"));
-    return cached(this.#verdicts, votes.map(({ from, n, value }) => `${from} ${n} ${value}`).join(), () => {
+    return this.#verdicts.getOrInsertComputed(votes.map(({ from, n, value }) => `${from} ${n} ${value}`).join(), () => {
       const chosen = chosenBy(votes);
       const how = [...chosen.values()].join(" ");
       if (chosen.size > 1) return { steps: [], harm: `Two values are chosen. ${how}` };

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { agentsOf, deliver, type Input } from "../../src/paxos-made-simple/agents.ts";
-import { cached } from "./agent-states.ts";
 import { type Counterexample, explore, print } from "./explore.ts";
 import { isStatement, LINES, load, SOURCE } from "./source.ts";
 
@@ -64,7 +63,10 @@ function canLearn(source: string): boolean {
 const found = new Map<string, Counterexample>();
 
 function counterexampleOf(source: string): Counterexample {
-  return cached(found, source, () => explore(load(source)).counterexample ?? expect.unreachable("No run does harm."));
+  return found.getOrInsertComputed(
+    source,
+    () => explore(load(source)).counterexample ?? expect.unreachable("No run does harm."),
+  );
 }
 
 describe("paxos.ts", () => {

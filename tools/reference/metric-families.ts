@@ -18,7 +18,7 @@ function familiesOf(text: string): MetricFamily[] {
   return [...families].map(([, name = "", help = "", type = "", series = ""]) => {
     const labels = new Map<string, Set<string>>();
     for (const [, label = "", value = ""] of series.matchAll(/(\w+)="([^"]*)"/g))
-      if (label !== "le") labels.set(label, (labels.get(label) ?? new Set<string>()).add(value));
+      if (label !== "le") labels.getOrInsert(label, new Set()).add(value);
     return { name, type, help, labels };
   });
 }

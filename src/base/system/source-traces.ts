@@ -8,9 +8,7 @@ const BUNDLE = import.meta.dirname;
 const maps = new Map<string, SourceMap>();
 
 function mapOf(file: string): SourceMap {
-  const map = maps.get(file) ?? new SourceMap(JSON.parse(readFileSync(`${file}.map`, "utf8")));
-  maps.set(file, map);
-  return map;
+  return maps.getOrInsertComputed(file, () => new SourceMap(JSON.parse(readFileSync(`${file}.map`, "utf8"))));
 }
 
 function withSource(trace: string, frame: NodeJS.CallSite): string {

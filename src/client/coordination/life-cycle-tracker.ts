@@ -74,7 +74,7 @@ export class LifeCycleTracker {
     // Refuse to start a function under a lock once the closing client has stopped waiting for such functions. That
     // happens if a nested lock is acquired just after its outer function has returned.
     this.#drained.signal.throwIfAborted();
-    this.#running.set(task.name, (this.#running.get(task.name) ?? new Set<Holder>()).add(task));
+    this.#running.getOrInsertComputed(task.name, () => new Set()).add(task);
   }
 
   returned(task: Holder): void {

@@ -92,12 +92,12 @@ class Tick<V> {
    */
   join(jobs: Scope<V>["coordination"]["ticks"], name: string): () => void {
     const { at, everyMs, catchUp } = this.#schedule;
-    const open = jobs.get(name) ?? new Set();
+    const open = jobs.getOrInsert(name, new Set());
     for (const tell of open) tell(at);
     const hear = (other: number): void => {
       if (!catchUp && isLater(other, at, everyMs)) this.#overtaken.abort();
     };
-    jobs.set(name, open.add(hear));
+    open.add(hear);
     return () => {
       this.#left.abort();
       open.delete(hear);

@@ -54,11 +54,9 @@ export async function transact<V>(
   options: WriteOptions,
 ): Promise<TransactionResult<V>> {
   const { raw, format, namespace } = scope;
-  let check = checks.get(format);
-  if (check === undefined) {
-    check = transactionCheck({ bytes: keyBytes, lease: leaseId, value: format.encode, operand: format.operand });
-    checks.set(format, check);
-  }
+  const check = checks.getOrInsertComputed(format, () =>
+    transactionCheck({ bytes: keyBytes, lease: leaseId, value: format.encode, operand: format.operand }),
+  );
   const { guard, transaction: given } = check(request, "request");
   const transaction = namespace.transaction(given, options);
   const guards = scope.guards.concat(guard ?? []);

@@ -241,8 +241,7 @@ export class Transport {
   }
 
   #want(info: MemberInfo): void {
-    const peer = this.#peers.get(info.id) ?? new Peer(info.id);
-    this.#peers.set(info.id, peer);
+    const peer = this.#peers.getOrInsertComputed(info.id, (id) => new Peer(id));
     if (peer.info?.address !== info.address) peer.dialer?.forgetAddress();
     peer.info = info;
     if (peer.dialer !== null) return;

@@ -77,7 +77,7 @@ function listedMembers(given: Given): Map<string, string[]> {
     const [, name, url = ""] = /^([^=]*)=(.*)$/.exec(entry) ?? [];
     if (name === undefined)
       throw badRequest(`--initial-cluster needs entries such as a=http://10.0.0.1:2380, not ${JSON.stringify(entry)}.`);
-    members.set(name, [...(members.get(name) ?? []), url]);
+    members.getOrInsert(name, []).push(url);
   }
   return members;
 }

@@ -144,8 +144,9 @@ export class AttributesReconciler {
   #report(goal: string, error: unknown): void {
     const { log, signal } = this.#parts;
     if (signal.aborted) return;
-    const report = this.#reporters.get(goal) ?? waitReporter(log, `This member cannot ${goal} yet.`);
-    this.#reporters.set(goal, report);
+    const report = this.#reporters.getOrInsertComputed(goal, () =>
+      waitReporter(log, `This member cannot ${goal} yet.`),
+    );
     report(error instanceof Error ? error.message : String(error));
   }
 }

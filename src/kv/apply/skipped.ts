@@ -13,9 +13,8 @@ export class Skipped {
 
   /** `reason` continues the words "It skips 2 keys". */
   add(reason: string, key: Uint8Array): void {
-    const found = this.#reasons.get(reason) ?? { total: 0, keys: [] };
+    const found = this.#reasons.getOrInsert(reason, { total: 0, keys: [] });
     if ((found.total += 1) <= this.#limit) found.keys.push(quoteBytes(key));
-    this.#reasons.set(reason, found);
   }
 
   toString(): string {

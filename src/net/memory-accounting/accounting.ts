@@ -54,8 +54,7 @@ class Side {
   readonly flows = new Map<string, FlowAccounts>();
 
   join(name: string, account: Account): FlowAccounts {
-    const flow = this.flows.get(name) ?? new FlowAccounts(name, this);
-    this.flows.set(name, flow);
+    const flow = this.flows.getOrInsertComputed(name, () => new FlowAccounts(name, this));
     flow.accounts.add(account);
     this.accounts += 1;
     return flow;
@@ -103,9 +102,7 @@ export class MemoryAccounting {
   /** The account of a connection. It opens with the first call, and closes with the socket. */
   of(stream: Socket): Account {
     const socket = tcpSocketOf(stream);
-    let account = this.#accounts.get(socket);
-    if (account === undefined) this.#accounts.set(socket, (account = new Account(this, socket)));
-    return account;
+    return this.#accounts.getOrInsertComputed(socket, () => new Account(this, socket));
   }
 
   /** How much more work fits before it is time to slow down and to keep buffers small. */
@@ -243,8 +240,7 @@ export class Account {
     this.#held.set(buffer, count + 1);
     if (count > 0) return;
     const { shared } = this.accounting;
-    const holders = shared.get(buffer) ?? new Set();
-    shared.set(buffer, holders.add(this));
+    const holders = shared.getOrInsertComputed(buffer, () => new Set()).add(this);
     if (holders.size === 1) this.charge(buffer.byteLength);
   }
 

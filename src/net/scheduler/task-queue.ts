@@ -11,10 +11,7 @@ const taskQueues = new WeakMap<Socket, TaskQueue>();
 /** The task queue of a client's connection. Its flow is the client's address until `identify` names another. */
 export function taskQueueOf(stream: Socket): TaskQueue {
   const socket = tcpSocketOf(stream);
-  let taskQueue = taskQueues.get(socket);
-  if (taskQueue === undefined)
-    taskQueues.set(socket, (taskQueue = new TaskQueue(addressFlow(socket.remoteAddress), socket)));
-  return taskQueue;
+  return taskQueues.getOrInsertComputed(socket, () => new TaskQueue(addressFlow(socket.remoteAddress), socket));
 }
 
 /**

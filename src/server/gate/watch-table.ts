@@ -12,7 +12,7 @@ export class WatchTable {
 
   /** Records an open watch. The `range` object identifies it, so two watches must not share one. */
   add(client: string, range: KeyRange): void {
-    this.#clients.set(client, (this.#clients.get(client) ?? new Set<KeyRange>()).add(range));
+    this.#clients.getOrInsertComputed(client, () => new Set()).add(range);
   }
 
   delete(client: string, range: KeyRange): void {

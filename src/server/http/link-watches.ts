@@ -131,15 +131,10 @@ const encodings = new Map<typeof ByteWriter, Record<"full" | "short", WeakMap<Ch
 
 /** Encodes each batch once for all connections that get the same bytes. */
 function encode(batch: ChangeBatch, withPrevious: boolean, Writer: typeof ByteWriter): Uint8Array {
-  let forms = encodings.get(Writer);
-  if (forms === undefined) encodings.set(Writer, (forms = { full: new WeakMap(), short: new WeakMap() }));
-  const known = withPrevious ? forms.full : forms.short;
-  let bytes = known.get(batch);
-  if (bytes === undefined) {
+  const forms = encodings.getOrInsertComputed(Writer, () => ({ full: new WeakMap(), short: new WeakMap() }));
+  return (withPrevious ? forms.full : forms.short).getOrInsertComputed(batch, () => {
     const writer = new Writer();
     writeChanges(writer, batch, withPrevious);
-    bytes = writer.take();
-    known.set(batch, bytes);
-  }
-  return bytes;
+    return writer.take();
+  });
 }

@@ -40,8 +40,7 @@ export function readBuiltFile(file: PageFile | "console.html"): Buffer {
 /** Returns a handler that sends the file. It throws `SYNOD_ERR_NO_ROUTE` if the file was not built. */
 export function sendPage(file: PageFile): (request: FastifyRequest, reply: FastifyReply) => FastifyReply {
   return (_request, reply) => {
-    const page = pages.get(file) ?? gzipSync(readBuiltFile(file));
-    pages.set(file, page);
+    const page = pages.getOrInsertComputed(file, () => gzipSync(readBuiltFile(file)));
     return reply.headers(HEADERS).send(page);
   };
 }

@@ -18,14 +18,8 @@ const encodings = new Map<string, WeakMap<ChangeBatch, Buffer>>();
 /** Encodes watch changes as one JSON line or server-sent event per revision. Watches of one style share the bytes. */
 export function encodeBatch(batch: ChangeBatch, style: WatchStyle): Buffer {
   const variant = `${style.format} ${style.previous}`;
-  const known = encodings.get(variant) ?? new WeakMap<ChangeBatch, Buffer>();
-  encodings.set(variant, known);
-  let bytes = known.get(batch);
-  if (bytes === undefined) {
-    bytes = Buffer.from(batchText(batch, style));
-    known.set(batch, bytes);
-  }
-  return bytes;
+  const known = encodings.getOrInsertComputed(variant, () => new WeakMap());
+  return known.getOrInsertComputed(batch, () => Buffer.from(batchText(batch, style)));
 }
 
 /** A progress document. It says that nothing changed between the previous document and this position. */

@@ -131,7 +131,7 @@ export class IdempotencyTable implements StateTable {
   /** Adds an entry to the indexes by key and by age. Entries must be added oldest first. */
   #add(entry: IdempotencyEntry): void {
     const scope = scopeOf(entry.owner);
-    this.#byScope.set(scope, (this.#byScope.get(scope) ?? new Map()).set(entry.key, entry));
+    this.#byScope.getOrInsertComputed(scope, () => new Map()).set(entry.key, entry);
     this.#byAge.set(entry.ordinal, entry);
     this.#oldest ??= entry;
     this.#count(entry, 1);

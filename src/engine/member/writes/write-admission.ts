@@ -139,9 +139,7 @@ export class WriteAdmission {
   }
 
   #pacerFor(leader: MemberId | null): WritePacer {
-    let pacer = this.#pacers.get(leader);
-    if (pacer === undefined) this.#pacers.set(leader, (pacer = new WritePacer(this.#limits.windowBytes)));
-    return pacer;
+    return this.#pacers.getOrInsertComputed(leader, () => new WritePacer(this.#limits.windowBytes));
   }
 
   /** Whether writes are held in the queue by pacing, a full log or full memory, rather than by the lack of a leader. */

@@ -75,8 +75,7 @@ function groups(counts: ReadonlyMap<string, number>): Map<string, Map<string, nu
   const byKind = new Map<string, Map<string, number>>();
   for (const [what, count] of counts) {
     const [kind = "", name = ""] = what.split(" ");
-    if (!byKind.has(kind)) byKind.set(kind, new Map());
-    byKind.get(kind)?.set(name, count);
+    byKind.getOrInsert(kind, new Map()).set(name, count);
   }
   return byKind;
 }

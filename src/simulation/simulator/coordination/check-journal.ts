@@ -138,7 +138,7 @@ class Replay {
 
   #noteEnd(id: LeaseId, end: LeaseEnd): void {
     this.#leases.delete(id);
-    this.#ended.set(id, [...(this.#ended.get(id) ?? []), end]);
+    this.#ended.getOrInsert(id, []).push(end);
   }
 
   /**
@@ -172,7 +172,7 @@ class Replay {
     // Clients send each change of etcd's users once, so a duplicate in the log is a bug (rule 22, exactly once).
     if (traitsOf(command) === COMMANDS.changeUsers && this.#results.has(name))
       throw new Violation("a change of users is in the log twice");
-    this.#results.set(name, [...(this.#results.get(name) ?? []), result]);
+    this.#results.getOrInsert(name, []).push(result);
   }
 
   #leaseOf(id: LeaseId): LeaseStatus | null {

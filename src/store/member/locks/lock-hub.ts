@@ -27,12 +27,10 @@ export class LockHub extends WatchHub {
     const { start, end, waiter } = request;
     if (waiter === undefined) return super.watch(request, reader);
     const name = `${waiter.contenders} ${byteStringOf(start)}`;
-    let queue = this.#queues.get(name);
-    if (queue === undefined) {
+    const queue = this.#queues.getOrInsertComputed(name, () => {
       const watch = (...own: Parameters<WatchHub["watch"]>): Watch => super.watch(...own);
-      queue = new LockQueue({ ...this.#deps, watch, closed: () => this.#queues.delete(name) }, { start, end }, waiter);
-      this.#queues.set(name, queue);
-    }
+      return new LockQueue({ ...this.#deps, watch, closed: () => this.#queues.delete(name) }, { start, end }, waiter);
+    });
     return queue.wait(waiter, reader);
   }
 

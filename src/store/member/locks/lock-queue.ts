@@ -90,7 +90,7 @@ export class LockQueue implements WatchReader {
     const [key, wait] = [byteStringOf(waiter.key), { ...waiter, key: new Uint8Array(waiter.key), reader }];
     const { from } = this.#watch;
     const resume = (): void => this.#deps.defer(() => this.#answer(key));
-    this.#waits.set(key, (this.#waits.get(key) ?? new Set<Wait>()).add(wait));
+    this.#waits.getOrInsertComputed(key, () => new Set()).add(wait);
     if (this.#batchFor(key, wait) !== null) resume();
     return { from, position: () => from, resume, close: () => this.#remove(key, wait) };
   }
