@@ -1,3 +1,4 @@
+import { convertProcessSignalToExitCode } from "node:util";
 import { Option } from "commander";
 import { RawClient } from "../client/raw-client.ts";
 import { closeScope, rootScope, type Scope } from "../client/scope.ts";
@@ -6,7 +7,7 @@ import { clientEndpoints, reportOnce } from "./endpoint.ts";
 import { reportFailure } from "./exit-codes.ts";
 import { printNotice } from "./output.ts";
 import { addVariable } from "./child-command/environment.ts";
-import { exitCodeOf, onStopSignal, type StopSignal } from "./child-command/signals.ts";
+import { onStopSignal, type StopSignal } from "./child-command/signals.ts";
 import { parsePeriod } from "./value-parsers.ts";
 import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 
@@ -89,7 +90,9 @@ export async function runContest(
     });
     process.exitCode = await work({ scope, stop: stop.signal });
   } catch (error) {
-    process.exitCode = stop.signal.aborted ? exitCodeOf(stop.signal.reason as StopSignal) : fail(error);
+    process.exitCode = stop.signal.aborted
+      ? convertProcessSignalToExitCode(stop.signal.reason as StopSignal)
+      : fail(error);
   } finally {
     forget();
     if (scope !== undefined) await closeScope(scope);

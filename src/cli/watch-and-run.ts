@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { convertProcessSignalToExitCode } from "node:util";
 import { updateCopy } from "../kv/apply/directory-copy.ts";
 import { KeyDirectory } from "../kv/apply/key-directory.ts";
 import { toJson } from "../kv/export/format.ts";
@@ -19,7 +20,7 @@ import { BYTES } from "../client/values/format.ts";
 import { keyBytes } from "../client/values/key-text.ts";
 import { type Keeps, startMirror } from "../client/watches/mirror.ts";
 import { commandEnvironment } from "./child-command/environment.ts";
-import { exitCodeOf, onStopSignal, signalProcess } from "./child-command/signals.ts";
+import { onStopSignal, signalProcess } from "./child-command/signals.ts";
 import { printNotice } from "./output.ts";
 
 /** Changes that never pause delay a run by at most this many times --debounce. */
@@ -122,5 +123,7 @@ async function run([program = "", ...args]: readonly string[], input: Iterable<s
     .catch(({ message }: Error) => Promise.reject(badRequest(`Cannot run ${program}: ${message}.`)))
     .finally(forget);
   if (code !== 0 && !isStopped)
-    printNotice(`synod: ${printable(program)} has failed with the exit code ${code ?? exitCodeOf(name)}.\n`);
+    printNotice(
+      `synod: ${printable(program)} has failed with the exit code ${code ?? convertProcessSignalToExitCode(name)}.\n`,
+    );
 }

@@ -1,8 +1,9 @@
 import { spawn, type SpawnOptions } from "node:child_process";
 import { once } from "node:events";
 import { extname, join } from "node:path";
+import { convertProcessSignalToExitCode } from "node:util";
 import { Worker } from "node:worker_threads";
-import { exitCodeOf, onSignals } from "./signals.ts";
+import { onSignals } from "./signals.ts";
 
 const MAIN = join(import.meta.dirname, `command-thread-main${extname(import.meta.filename)}`);
 
@@ -16,7 +17,8 @@ type Started = { readonly pid: number | undefined; readonly exitCode: Promise<nu
 export function startCommand(request: CommandRequest): Started {
   try {
     const child = spawn(...request);
-    return { pid: child.pid, exitCode: once(child, "exit").then(([code, signal]) => code ?? exitCodeOf(signal)) };
+    const exitCode = once(child, "exit").then(([code, signal]) => code ?? convertProcessSignalToExitCode(signal));
+    return { pid: child.pid, exitCode };
   } catch (error) {
     return { pid: undefined, exitCode: Promise.reject(error) };
   }

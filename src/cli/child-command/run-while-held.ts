@@ -1,3 +1,4 @@
+import { convertProcessSignalToExitCode } from "node:util";
 import type { Lock } from "../../client/coordination/held-lock.ts";
 import { EitherSignal, untilAborted } from "../../base/time/abort-signals.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
@@ -6,7 +7,7 @@ import { printNotice } from "../output.ts";
 import { CommandThread } from "./command-thread.ts";
 import { endJob, waitForJob } from "./job-end.ts";
 import { Job } from "./job.ts";
-import { exitCodeOf, onStopSignal } from "./signals.ts";
+import { onStopSignal } from "./signals.ts";
 import { terminalRunId } from "./terminal.ts";
 import { Watchdog } from "./watchdog.ts";
 
@@ -64,7 +65,7 @@ export async function runWhileHeld(
   await Promise.all([watchdog.ready, thread.ready]);
   // Check that the lock is still held, because this process may have been suspended since it took the lock.
   const isHeld = await isConfirmed(lock);
-  if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
+  if (stop.signal.aborted) return convertProcessSignalToExitCode(stop.signal.reason);
   if (!isHeld) return null;
   const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
   const job = new Job(command, runId, variables, (roots) => watchdog.guard(roots), thread);
@@ -76,11 +77,11 @@ export async function runWhileHeld(
     printNotice(
       `synod: the command exited with 0, but synod got ${stop.signal.reason}. That is no success, so it may run again.\n`,
     );
-    outcome = exitCodeOf(stop.signal.reason);
+    outcome = convertProcessSignalToExitCode(stop.signal.reason);
   }
   if (waitsForJob && outcome === 0 && !stop.signal.aborted) {
     const hasEnded = await waitForJob(job, interrupted.signal);
-    if (!hasEnded) outcome = stop.signal.aborted ? exitCodeOf(stop.signal.reason) : CUT_OFF;
+    if (!hasEnded) outcome = stop.signal.aborted ? convertProcessSignalToExitCode(stop.signal.reason) : CUT_OFF;
     if (watchdog.hasFired) outcome = null;
   }
   // Use the exit code only if the lock is still held. If synod was suspended, the watchdog may have killed the job.

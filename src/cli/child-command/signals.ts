@@ -1,4 +1,4 @@
-import { constants } from "node:os";
+import { convertProcessSignalToExitCode } from "node:util";
 import { hasControllingTerminal, ignoredSignals } from "../../base/system/nohup.ts";
 
 /** The signals that users, shells and Kubernetes send to stop a process. */
@@ -53,13 +53,8 @@ export function endOnSignalsAsProcess1(): void {
   for (const signal of STOP_SIGNALS)
     process.on(signal, () => {
       const isOnlyListener = process.listenerCount(signal) === 1;
-      if (isOnlyListener) process.exit(exitCodeOf(signal));
+      if (isOnlyListener) process.exit(convertProcessSignalToExitCode(signal));
     });
-}
-
-/** The exit code that shells report for a command terminated by this signal. */
-export function exitCodeOf(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
 }
 
 /** Sends a signal to a process, or to a process group if `pid` is negative. Signal 0 only checks the permission. */
