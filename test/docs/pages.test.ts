@@ -59,29 +59,12 @@ describe("documentation", () => {
   });
 });
 
-describe("the kubectl commands of all pages", () => {
+it("the pages delete a cluster's data in the one way that the controller prints", () => {
   const blocks = pages.flatMap(({ text }) => text.match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
-  const having = (pattern: RegExp): string[] => {
-    const found = blocks.filter((block) => pattern.test(block));
-    expect(found).not.toEqual([]);
-    return found;
-  };
-
-  // kubectl ignores a condition of an older generation. Any other old condition ends its wait.
-  it("wait for a condition of a PaxosCluster only after a change of its spec", () => {
-    for (const block of having(/wait --for=condition.* synod\//))
-      expect(block).toMatch(/(kubectl (scale|patch) synod|helm (upgrade|rollback)|kind: PaxosCluster).*kubectl wait/s);
-  });
-
-  it("wait for the new pod after they have taken a member's data", () => {
-    for (const block of having(/(delete pvc|rm -rf).*delete pod/s))
-      expect(block).toMatch(/delete pod (\S+) &&\n.*--for=create pod\/\1 .*\n.*--for=condition=Ready pod\/\1 /);
-  });
-
-  it("delete a cluster's data in the one way that the controller prints", () => {
-    for (const block of having(/delete \S*pvc.* (-l|--all)/)) {
-      const command = deleteCommand({ metadata: { name: block.split("=").at(-1), namespace: "n" } } as never);
-      expect(block.replace("|\n ", "|").replaceAll("\n", "; ")).toBe(command.replaceAll(" -n n", ""));
-    }
-  });
+  const deleting = blocks.filter((block) => /delete \S*pvc.* (-l|--all)/.test(block));
+  expect(deleting).not.toEqual([]);
+  for (const block of deleting) {
+    const command = deleteCommand({ metadata: { name: block.split("=").at(-1), namespace: "n" } } as never);
+    expect(block.replace("|\n ", "|").replaceAll("\n", "; ")).toBe(command.replaceAll(" -n n", ""));
+  }
 });

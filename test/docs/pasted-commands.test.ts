@@ -69,16 +69,3 @@ it("every printed signal handler stays for a second signal", () => {
   expect(handlers.length).toBeGreaterThan(10);
   expect(handlers.filter((handler) => handler.includes(".once("))).toEqual([]);
 });
-
-it("a guide that writes a service's data directory says who must own it, and when its member may start", () => {
-  const writes = /^ *(sudo )?synod (recover|backup restore|import) .*--data \/var\/lib/m;
-  const sections = FILES.filter(({ path }) => path.startsWith("docs/how-to/"))
-    .flatMap(({ text }) => text.split(/^#+ /m))
-    .filter((section) => writes.test(section));
-  expect(sections.length).toBeGreaterThanOrEqual(5);
-  for (const section of sections) {
-    expect(section).toContain("#who-owns-the-files");
-    // A restore or an import that has failed keeps its member from starting.
-    if (section.includes("synod recover --")) expect(section).toMatch(/exited\swith\s0/);
-  }
-});

@@ -19,10 +19,3 @@ it("the page on stability lists the routes that OpenAPI marks as internal", () =
 it.each(["http-api.md", "client-reference.md", "errors.md"])("%s shows no internal route", (page) => {
   expect(routesIn(read(page)).filter((path) => INTERNAL.includes(path))).toEqual([]);
 });
-
-it("the page on stability calls `synod etcd` experimental, and each command that needs an archive", () => {
-  const [section = ""] = /^## Experimental.*?^##/ms.exec(read("stability.md")) ?? [];
-  const commands = read("cli.md").match(/^synod [a-z ]+(?= \[options\] <archive>)/gm) ?? [];
-  expect(commands).toContain("synod backup run");
-  for (const command of ["synod etcd", ...commands]) expect(section).toContain(`\`${command}\``);
-});

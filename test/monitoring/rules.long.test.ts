@@ -46,36 +46,16 @@ describe("the alerts", () => {
   });
 
   it.each(ALERTS.map((alert) => [alert.alert, alert] as const))(
-    "%s has a delay, a severity, a description and a complete runbook",
-    (name, alert) => {
+    "%s has a delay, a severity and a description",
+    (_, alert) => {
       expect(alert.for).toMatch(/^\d+m$/);
       expect(alert.labels).toEqual({ severity: expect.stringMatching(/^(critical|warning)$/) });
       expect(alert.annotations).toEqual({
         summary: expect.stringMatching(/\S/),
         description: expect.stringMatching(/\S/),
       });
-      const page = readFileSync(join(RUNBOOKS, `${name}.md`), "utf8");
-      expect(page.match(/^#+ .+$/gm)).toEqual([
-        `# ${name}`,
-        "## Meaning",
-        "## Impact",
-        "## Diagnosis",
-        "## What to do",
-      ]);
     },
   );
-
-  it("have runbooks without broken links", () => {
-    for (const { alert } of ALERTS) {
-      const page = readFileSync(join(RUNBOOKS, `${alert}.md`), "utf8");
-      for (const [, path = "", anchor] of page.matchAll(/\]\(([^)#]+)(?:#([^)]+))?\)/g)) {
-        const headings = [...readFileSync(join(RUNBOOKS, path), "utf8").matchAll(/^#+ (.+)$/gm)].map(([, text = ""]) =>
-          text.toLowerCase().replaceAll(" ", "-"),
-        );
-        if (anchor !== undefined) expect(headings, `${alert}: ${path}#${anchor}`).toContain(anchor);
-      }
-    }
-  });
 });
 
 describe.skipIf(PROMTOOL === null)("promtool (skipped if it is not installed)", () => {

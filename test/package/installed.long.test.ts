@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
-import manifest from "../../package.json" with { type: "json" };
 import { packReplica } from "../../tools/replica-package/build.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");

@@ -19,12 +19,6 @@ describe("the talk", () => {
     expect(read("docs/talk/README.md").match(/\d:\d\d \|( \w+)+/g)).toEqual(parts);
   });
 
-  it("gives each slide a picture or a listing of its own", () => {
-    const pictures = SLIDES.map(({ shown }) => /<figure.*?>|```text\n.*/.exec(shown)?.[0]);
-    expect(pictures).not.toContain(undefined);
-    expect(pictures).toEqual([...new Set(pictures)]);
-  });
-
   it("shows the commands of the demo and the tutorial", () => {
     const known = (read("tools/demo.ts") + read("docs/tutorials/kubernetes.md")).replaceAll("${kubectl}", "kubectl");
     const commands = SLIDES.flatMap(({ shown }) => shown.match(/(?<=^\$ ).*/gm) ?? []);

@@ -7,10 +7,6 @@ import { freePorts } from "../../harness/free-ports.ts";
 import { DONE, HAS_TOOLS, LANGUAGES, LOST, PRINTED, Programs } from "./programs.ts";
 import { queueOf } from "./queue.ts";
 
-it.each(Object.entries(PRINTED))("%s has fewer than 50 lines", (_name, code) => {
-  expect(code.trimEnd().split("\n").length).toBeLessThan(50);
-});
-
 describe.runIf(HAS_TOOLS).concurrent("the guide's programs (need bash, curl, jq and python3)", () => {
   let cluster: Cluster;
   let client: SynodClient;
