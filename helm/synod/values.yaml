@@ -253,7 +253,7 @@ demo:
   enabled: false
   prometheus:
     # Unless it names a registry, it comes from global.imageRegistry or docker.io.
-    image: prom/prometheus:v3.13.5
+    image: prom/prometheus:v3.17.1
     resources:
       requests: { cpu: 50m, memory: 128Mi }
       limits: { memory: 384Mi }

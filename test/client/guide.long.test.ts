@@ -14,7 +14,7 @@ const SNIPPETS = Array.from(GUIDE.matchAll(/^```ts\n(.*?)^```/gms), ([, code]) =
 /** The lines of the first snippet that the others build on. */
 const [CONNECT] = /^.*new SynodClient.*?\n/s.exec(SNIPPETS[0] as string) as RegExpExecArray;
 /** Only one snippet needs NestJS, so a clone does without it. */
-const NEST = ["@nestjs/common@12.7.2", "@nestjs/core@12.7.0", "@nestjs/schedule@12.0.4"];
+const NEST = ["@nestjs/common@12.9.0", "@nestjs/core@12.9.0", "@nestjs/schedule@12.0.5"];
 
 let cluster: Cluster;
 let directory: string;

@@ -56,7 +56,7 @@ async function etcdTree(): Promise<string> {
   const download = async (name: string) => JSON.parse(await go("etcd", "mod", "download", "-json", name));
   return cached("tree", "etcd/go.mod", async (directory) => {
     const tests = await download("go.etcd.io/etcd/tests/v3");
-    const root = await download("go.etcd.io/etcd/v3@v3.7.3");
+    const root = await download("go.etcd.io/etcd/v3@v3.7.5");
     await mkdir(join(directory, "tests", "suite"), { recursive: true });
     await symlink(join(tests.Dir, "fixtures"), join(directory, "tests", "fixtures"));
     await symlink(join(root.Dir, "etcd.conf.yml.sample"), join(directory, "etcd.conf.yml.sample"));

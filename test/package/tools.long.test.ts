@@ -7,7 +7,7 @@ import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Program } from "../harness/program.ts";
 import { serve } from "../support/serve.ts";
 
-const TOOLS = ["esbuild@0.28.2", "jest@30.5.2", "vitest@5.1.1", "next@16.5.0", "react@19.3.1", "react-dom@19.3.1"];
+const TOOLS = ["esbuild@0.28.2", "jest@30.5.2", "vitest@5.1.2", "next@16.5.3", "react@19.3.1", "react-dom@19.3.1"];
 /** npm downloads and unpacks hundreds of packages. */
 const INSTALL_MS = 900_000;
 const IMPORT = 'import { SynodClient } from "synod-client";';
