@@ -5,6 +5,7 @@ import { expect, it } from "vitest";
 import { inTemporaryDirectory, ROOT, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { TOOLS } from "../../tools/install/table.ts";
+import { ALL_SUITES } from "../../tools/suites/table.ts";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const WORKFLOWS = globSync(".github/workflows/*.yml", { cwd: ROOT });
@@ -31,6 +32,17 @@ it("workflows name only scripts and tools that exist", () => {
   expect(all(/node (\S+\.ts)/g).filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   for (const names of all(/\{ tools: (.*) \}/g))
     expect(names.split(" ").filter((name) => !(name in TOOLS))).toEqual([]);
+});
+
+it("the nightly workflow gets a job for each suite, and treats only suites that exist differently", async () => {
+  const [command = ""] = all(/"suites=\$\((.*)\)"/g);
+  const names = JSON.parse(await run("sh", ["-c", command], { cwd: ROOT }));
+  expect(names).toEqual(ALL_SUITES.map(({ name }) => name));
+  const special = [
+    ...all(/matrix\.suite == '(.*?)'/g),
+    ...all(/fromJSON\('(.*?)'\)/g).flatMap((list) => JSON.parse(list)),
+  ];
+  expect(names).toEqual(expect.arrayContaining(special));
 });
 
 it("workflows give each cluster of kind the pinned image", () => {

@@ -26,7 +26,12 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   actionlint: { from: "conda-forge", name: "actionlint", version: "1.7.12" },
   // conda-forge has only older releases of Bun and Deno. Their makers publish a package for each platform.
   bun: { from: "npm", name: `@oven/bun-${PLATFORM.replace("arm64", "aarch64")}`, version: "1.5.0", file: "bin/bun" },
-  deno: { from: "npm", name: `@deno/${PLATFORM}${process.platform === "linux" ? "-glibc" : ""}`, version: "2.9.11", file: "deno" },
+  deno: {
+    from: "npm",
+    name: `@deno/${PLATFORM}${process.platform === "linux" ? "-glibc" : ""}`,
+    version: "2.9.11",
+    file: "deno",
+  },
   helm: { from: "conda-forge", name: "kubernetes-helm", version: "3.19.0" },
   helm4: { from: "conda-forge", name: "kubernetes-helm", version: "4.2.0", renames: "helm" },
   java: { from: "conda-forge", name: "openjdk", version: "25.0.2" },

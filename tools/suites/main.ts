@@ -10,6 +10,7 @@ const namesOf = (suites: readonly Suite[]): string[] => suites.map(({ name }) =>
 
 const USAGE = `npm run test:all                     runs every suite, with a fresh seed or with SYNOD_SEED
 npm run test:all -- SUITE…           runs only these: ${namesOf(ALL_SUITES).join(", ")}
+npm run test:all -- --list           prints the names of those suites as JSON
 npm run test:all -- --resume         continues the last run with its seed, and leaves out the suites that passed
 npm run test:all -- --ci [SUITE…]    runs the fixed suites of .ci/run: ${namesOf(CI_SUITES).join(", ")}`;
 
@@ -22,12 +23,14 @@ interface Run {
   readonly results: Record<string, Result>;
 }
 
-function readArguments(): Run {
+/** Returns null if the arguments ask only for the list of suites. */
+function readArguments(): Run | null {
   const flag = { type: "boolean", default: false } as const;
-  const options = { ci: flag, resume: flag, help: flag };
+  const options = { ci: flag, resume: flag, list: flag, help: flag };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
-  const { ci, resume, help } = values;
+  const { ci, resume, list, help } = values;
   if (help || (resume && (ci || positionals.length > 0))) throw new Error(USAGE);
+  if (list) return null;
   if (resume && !existsSync(LAST_RUN)) throw new Error("There is no run to resume.");
   if (resume) return JSON.parse(readFileSync(LAST_RUN, "utf8")) as Run;
   const known = namesOf(ci ? CI_SUITES : ALL_SUITES);
@@ -52,6 +55,7 @@ function printSummary({ seed, results }: Run): void {
 
 async function main(): Promise<void> {
   const run = readArguments();
+  if (run === null) return console.log(JSON.stringify(namesOf(ALL_SUITES)));
   const save = (): void => writeFileSync(LAST_RUN, JSON.stringify(run));
   mkdirSync(dirname(LAST_RUN), { recursive: true });
   save();
