@@ -4,7 +4,7 @@ import WebSocket from "ws";
 import { CLIENT_PATH } from "../api/client-protocol.ts";
 import { wrong } from "../base/input/checks.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { connect } from "../net/dialer.ts";
+import { connect } from "../net/connect.ts";
 import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
 import { answeredError } from "../engine/calls/http-call.ts";

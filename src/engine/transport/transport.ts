@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocket } from "ws";
 import { assert } from "../../base/codec/assert.ts";
-import { ANY_CERTIFICATE, type Route } from "../../net/dialer.ts";
+import { ANY_CERTIFICATE, type Route } from "../../net/route.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocket, WebSocketServer } from "ws";
-import { connect, type Route } from "../../net/dialer.ts";
+import { connect } from "../../net/connect.ts";
+import type { Route } from "../../net/route.ts";
 import { answerPings, BOUNDED_WEBSOCKET } from "../../net/memory-accounting/websocket.ts";
 import type { TransportLimits } from "./limits.ts";
 

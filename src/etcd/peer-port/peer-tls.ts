@@ -1,5 +1,5 @@
 import { createSecureContext, type SecureContext, type Server, type TLSSocket } from "node:tls";
-import { type DialTls, serverNameOf } from "../../net/dialer.ts";
+import { type DialTls, serverNameOf } from "../../net/route.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import {
   type AllowedNames,

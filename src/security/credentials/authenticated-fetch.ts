@@ -1,8 +1,9 @@
 import { type IncomingMessage, request } from "node:http";
-import { connected, dialError, type Route } from "../../net/dialer.ts";
+import { connected, dialError } from "../../net/dialer.ts";
+import type { Route } from "../../net/route.ts";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
-import { dial, type Dialed } from "./dial.ts";
+import type { Dialed } from "./dial.ts";
 
 export interface FetchOptions {
   readonly method?: string;
@@ -47,8 +48,11 @@ export function fetchWith(
   way: AnyCredentials | { readonly route: Route } = { route: {} },
   handshakeMs?: number,
 ): Fetch {
-  const open: Open = (url, signal) =>
-    typeof way === "object" && "route" in way ? openRoute(url, way.route, signal) : dial(url, way, signal, handshakeMs);
+  const open: Open = async (url, signal) => {
+    if (typeof way === "object" && "route" in way) return openRoute(url, way.route, signal);
+    // Load `dial` here, so that a short command without credentials does not wait for `node:crypto` and `node:tls`.
+    return (await import("./dial.ts")).dial(url, way, signal, handshakeMs);
+  };
   return async (url, { signal = new AbortController().signal, ...options }) =>
     fetched(await requestOver(open, new URL(url), options, signal), signal);
 }

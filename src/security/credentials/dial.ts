@@ -5,7 +5,8 @@ import { channelId } from "../cluster-key/channel-id.ts";
 import { parseKeys } from "../cluster-key/key.ts";
 import { KeyRing } from "../cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { ANY_CERTIFICATE, connected, dialError, hostOf, lacksTls, serverNameOf } from "../../net/dialer.ts";
+import { connected, dialError, lacksTls } from "../../net/dialer.ts";
+import { ANY_CERTIFICATE, hostOf, serverNameOf } from "../../net/route.ts";
 import { type AnyCredentials, loadCredentials, type TokenCredentials } from "./credentials.ts";
 
 /** An open connection, and the headers that its requests need. */

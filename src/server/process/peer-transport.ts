@@ -5,7 +5,7 @@ import { askIdentity } from "../../engine/calls/attempt.ts";
 import { QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
+import { type DialTls, hostOf, type Route } from "../../net/route.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
