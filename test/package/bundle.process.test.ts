@@ -92,22 +92,28 @@ describe("the bundle", () => {
   });
 });
 
-it.for(["kv get k", "status", "lock job -- true", "--endpoint 127.0.0.1:1 locks", "member list"])(
-  "synod %s loads no other command, and no module of Node.js that it does not use",
-  async (line) => {
-    const report =
-      "process.on('exit', () => console.log(JSON.stringify([Object.keys(require.cache), process.moduleLoadList])))";
-    const preload = join(scratch.directory(), "report.cjs");
-    writeFileSync(preload, report);
-    const words = line.replace(/ -- .*|$/, " --help").split(" ");
-    const program = new Program([process.execPath, "--require", preload, join(ROOT, "dist/main.js"), ...words]);
-    expect(await program.ended).toBe(0);
-    const [files, modules] = JSON.parse(program.output.trimEnd().split("\n").at(-1) ?? "") as string[][];
-    const name = words.find((word) => /^[a-z]/.test(word));
-    expect(files?.flatMap((file) => /\/(\w+)-command-[\w-]{8}\.js$/.exec(file)?.[1] ?? [])).toEqual([name]);
-    expect(modules?.filter((module) => /^NativeModule (tls|zlib|https|child_process)$/.test(module))).toEqual([]);
-  },
-);
+/** The slow modules of Node.js. The client's WebSocket library, `ws`, loads them all. */
+const SLOW_MODULES = ["crypto", "https", "tls", "zlib"];
+
+it.for<[string, string[]]>([
+  ["kv get k", []],
+  ["status", []],
+  ["lock job -- true", SLOW_MODULES],
+  ["--endpoint 127.0.0.1:1 locks", SLOW_MODULES],
+  ["member list", SLOW_MODULES],
+])("synod %s loads no other command, and of Node's slow modules only %j", async ([line, slow]) => {
+  const report =
+    "process.on('exit', () => console.log(JSON.stringify([Object.keys(require.cache), process.moduleLoadList])))";
+  const preload = join(scratch.directory(), "report.cjs");
+  writeFileSync(preload, report);
+  const words = line.replace(/ -- .*|$/, " --help").split(" ");
+  const program = new Program([process.execPath, "--require", preload, join(ROOT, "dist/main.js"), ...words]);
+  expect(await program.ended).toBe(0);
+  const [files, modules] = JSON.parse(program.output.trimEnd().split("\n").at(-1) ?? "") as string[][];
+  const name = words.find((word) => /^[a-z]/.test(word));
+  expect(files?.flatMap((file) => /\/(\w+)-command-[\w-]{8}\.js$/.exec(file)?.[1] ?? [])).toEqual([name]);
+  expect(SLOW_MODULES.filter((module) => modules?.includes(`NativeModule ${module}`))).toEqual(slow);
+});
 
 it.for([
   ["kv get", 14],

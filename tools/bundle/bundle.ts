@@ -4,7 +4,6 @@ import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-cod
 import { build, type Plugin, type SourceMap } from "rolldown";
 import { ROOT } from "../programs.ts";
 import { EXTERNALS } from "./externals.ts";
-import { lazyModules } from "./lazy-modules.mjs";
 import { type File, licenseFiles } from "./licenses.ts";
 import { NODE_CHECK, SYNTAX_TARGET } from "./node-check.ts";
 import { startChunks } from "./start-chunks.ts";
@@ -94,7 +93,7 @@ export async function bundle(entries: readonly Entry[], commands: Programs = {})
     platform: "node",
     transform: { target: SYNTAX_TARGET },
     external: [...EXTERNALS, ...LEFT_OUT],
-    plugins: [traceSources(programs), notePackages(contained), lazyModules()],
+    plugins: [traceSources(programs), notePackages(contained)],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     preserveEntrySignatures: "allow-extension",
     write: false,

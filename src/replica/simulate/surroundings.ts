@@ -1,13 +1,8 @@
 /// <reference lib="esnext.temporal" />
+import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
-
-/**
- * The real `node:crypto`, which the user's code sees too. In the bundle, an import would give a lazily loading wrapper,
- * and replacing its functions would have no effect on the user's code.
- */
-const nodeCrypto = process.getBuiltinModule("node:crypto");
 
 /** The clock and the random numbers that one call of the user's code sees. */
 export interface Surroundings {
