@@ -48,11 +48,15 @@ export function fetchWith(
   way: AnyCredentials | { readonly route: Route } = { route: {} },
   handshakeMs?: number,
 ): Fetch {
-  const open: Open = async (url, signal) => {
+  return fetchOver(async (url, signal) => {
     if (typeof way === "object" && "route" in way) return openRoute(url, way.route, signal);
     // Load `dial` here, so that a short command without credentials does not wait for `node:crypto` and `node:tls`.
     return (await import("./dial.ts")).dial(url, way, signal, handshakeMs);
-  };
+  });
+}
+
+/** A `fetch` that gets the connection for each request from `open`. */
+export function fetchOver(open: Open): Fetch {
   return async (url, { signal = new AbortController().signal, ...options }) =>
     fetched(await requestOver(open, new URL(url), options, signal), signal);
 }

@@ -9,7 +9,8 @@ import { type DialTls, hostOf, type Route } from "../../net/route.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { fetchWith, type Fetch } from "../../security/credentials/authenticated-fetch.ts";
+import { fetchOver, fetchWith, type Fetch } from "../../security/credentials/authenticated-fetch.ts";
+import { dial } from "../../security/credentials/dial.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
@@ -64,7 +65,8 @@ export function fetchForPeers(
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
 export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
-  const send = fetchWith(keys === null ? undefined : { keys });
+  // `fetchWith` would load `dial` at the first call, when an update may have replaced the package's files.
+  const send = keys === null ? fetchWith() : fetchOver((url, signal) => dial(url, { keys }, signal));
   return async (url, init) => {
     const target = new URL(url);
     const addresses = await names.find(hostOf(target));
