@@ -10,6 +10,8 @@ export interface Traits {
   readonly collectsGarbage?: true;
   /** It replays a member's WAL, so Node.js restarts with a young generation no larger than a member's. */
   readonly limitsYoungGeneration?: true;
+  /** It may open an S3 bucket, so the process gets the environment that the SDK needs. */
+  readonly usesBuckets?: true;
   /** It is interactive, so it stops with its terminal even under `nohup`. */
   readonly stopsWithTerminal?: true;
   /** It starts, signals or reads members on this machine, unless it gets --kubernetes. Windows cannot do that. */
@@ -36,7 +38,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   "Use a cluster:": {
     kv: {
       load: async () => (await import("./kv-command.ts")).kvCommand,
-      subcommands: { revert: { collectsGarbage: true } },
+      subcommands: { history: { usesBuckets: true }, revert: { usesBuckets: true, collectsGarbage: true } },
     },
     watch: { load: async () => (await import("./watch-command.ts")).watchCommand },
     lock: { load: async () => (await import("./lock-command.ts")).lockCommand, runsChildCommand: true },
@@ -77,6 +79,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     member: { load: async () => (await import("./member-command.ts")).memberCommand },
     backup: {
       load: async () => (await import("./backup-command.ts")).backupCommand,
+      usesBuckets: true,
       collectsGarbage: true,
       subcommands: {
         run: { notOnWindows: "The archiver" },
@@ -84,9 +87,14 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
         job: { usesLocalMembers: true, limitsYoungGeneration: true },
       },
     },
-    import: { load: async () => (await import("./import-command.ts")).importCommand, usesLocalMembers: true },
+    import: {
+      load: async () => (await import("./import-command.ts")).importCommand,
+      usesBuckets: true,
+      usesLocalMembers: true,
+    },
     recover: {
       load: async () => (await import("./recover-command.ts")).recoverCommand,
+      usesBuckets: true,
       usesLocalMembers: true,
       limitsYoungGeneration: true,
     },

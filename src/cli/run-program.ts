@@ -24,6 +24,7 @@ export async function runProgram(): Promise<void> {
   const finished = new AbortController();
   try {
     requireReadableArguments(process.argv);
+    if (traits.usesBuckets) (await import("../backup/files/bucket-settings.ts")).disableNeedlessMetadata();
     await (await loadProgram(choice))(finished.signal).parseAsync(process.argv);
   } catch (error) {
     process.exitCode = reportFailure(error);

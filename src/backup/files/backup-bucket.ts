@@ -1,12 +1,11 @@
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, readFileSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
-import { decodeText } from "../../base/input/text-file.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { nameTaken } from "./backup-directory.ts";
 import type { BackupStore, Listing } from "./backup-store.ts";
@@ -20,6 +19,7 @@ import {
   statusOf,
   withRetries,
 } from "./bucket-retries.ts";
+import { hasOwnEndpoint, readCredentials } from "./bucket-settings.ts";
 import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
@@ -181,17 +181,6 @@ export class BackupBucket implements BackupStore {
   }
 }
 
-/**
- * Reads the S3 key id, secret key and CA from the directory `SYNOD_BUCKET_CREDENTIALS`. A missing file gives "", so
- * that the usual AWS settings apply.
- */
-function readCredentials(): string[] {
-  const directory = process.env["SYNOD_BUCKET_CREDENTIALS"];
-  if (!directory) return [];
-  const paths = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "ca.crt"].map((name) => join(directory, name));
-  return paths.map((path) => (existsSync(path) ? decodeText(readFileSync(path), path).trim() : ""));
-}
-
 /** The SDK's region, with two additions: the AWS CLI's `AWS_DEFAULT_REGION`, and a default for stores without regions. */
 async function configuredRegion(): Promise<string> {
   const { env } = process;
@@ -199,18 +188,14 @@ async function configuredRegion(): Promise<string> {
 }
 
 function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[], region: () => Promise<string>): S3 {
-  const { env } = process;
   const ignore = (): void => {};
-  const hasEndpoint = Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]);
-  // Another store with its own keys needs nothing from EC2's metadata service. The SDK would ask it for a region.
-  if (hasEndpoint && (accessKeyId || env["AWS_ACCESS_KEY_ID"])) env["AWS_EC2_METADATA_DISABLED"] ??= "true";
-  const agent = { keepAlive: true, maxSockets: 50, proxyEnv: env };
+  const agent = { keepAlive: true, maxSockets: 50, proxyEnv: process.env };
   // Allow a partial chain, because the CA that is configured for the bucket may be an intermediate one.
   const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({
     region,
     // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
-    forcePathStyle: hasEndpoint,
+    forcePathStyle: hasOwnEndpoint(),
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     maxAttempts: 1,

@@ -2,6 +2,9 @@ import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
+import { disableNeedlessMetadata } from "../../../src/backup/files/bucket-settings.ts";
+import { MAIN } from "../../harness/paths.ts";
+import { Program } from "../../harness/program.ts";
 import { serve } from "../../support/serve.ts";
 import { FakeBucket, refuse } from "./fake-bucket.ts";
 
@@ -34,6 +37,7 @@ describe("the region", () => {
     vi.stubEnv("AWS_ACCESS_KEY_ID", key);
     vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", await serve((_, response) => response.end("ap-south-1")));
     vi.stubEnv("AWS_EC2_METADATA_DISABLED", undefined);
+    disableNeedlessMetadata();
     await fake.open().list();
     expect(regionsOf(fake)).toEqual([region]);
   });
@@ -49,6 +53,56 @@ describe("the region", () => {
     expect(regionsOf(fake)).toEqual(["us-east-1", "sa-east-1", "sa-east-1"]);
     expect([...fake.objects]).toEqual([["a.segment", "log"]]);
     await expect(fake.open(1).list()).rejects.toThrow("region is sa-east-1");
+  });
+});
+
+describe("EC2's metadata service", () => {
+  /** A store with its own keys, and a stand-in for the metadata service that records the paths of its requests. */
+  async function onInstance(): Promise<{ fake: FakeBucket; asked: unknown[] }> {
+    const fake = await FakeBucket.start();
+    const asked: unknown[] = [];
+    const url = await serve((request, response) => (asked.push(request.url), response.end("ap-south-1")));
+    vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", url);
+    vi.stubEnv("AWS_EC2_METADATA_DISABLED", undefined);
+    return { fake, asked };
+  }
+
+  it("is not disabled by a connection to a bucket", async () => {
+    const { fake } = await onInstance();
+    const before = { ...process.env };
+    await fake.open().list();
+    expect({ ...process.env }).toEqual(before);
+  });
+
+  it.each(["backup list s3://backups", "backup check s3://backups"])("is not asked by `synod %s`", async (line) => {
+    const { fake, asked } = await onInstance();
+    const program = new Program([process.execPath, MAIN, ...line.split(" ")], {}, fake.home);
+    await program.ended;
+    expect(fake.signatures.length, program.output).toBeGreaterThan(0);
+    expect(asked).toEqual([]);
+  });
+
+  it.each([
+    ...["backup run", "backup job", "import", "recover", "kv history", "kv revert"].map((line) => [line, "true"]),
+    ...["lock", "elect", "register", "watch", "node"].map((line) => [line, "undefined"]),
+  ])("`synod %s` runs with AWS_EC2_METADATA_DISABLED=%s", async (line, value) => {
+    await onInstance();
+    const report = 'data:text/javascript,process.on("exit", () => console.log(process.env.AWS_EC2_METADATA_DISABLED))';
+    const program = new Program([process.execPath, "--import", report, MAIN, ...line.split(" "), "--help"]);
+    expect(await program.ended).toBe(0);
+    expect(program.output.trimEnd().split("\n").at(-1)).toBe(value);
+  });
+
+  it("is not needed with keys in SYNOD_BUCKET_CREDENTIALS, unless the user wants it", async () => {
+    const { fake } = await onInstance();
+    vi.stubEnv("AWS_ACCESS_KEY_ID", undefined);
+    vi.stubEnv("SYNOD_BUCKET_CREDENTIALS", fake.home);
+    const setting = (): unknown => (disableNeedlessMetadata(), process.env["AWS_EC2_METADATA_DISABLED"]);
+    expect(setting()).toBeUndefined();
+    writeFileSync(join(fake.home, "AWS_ACCESS_KEY_ID"), "tester");
+    expect(setting()).toBe("true");
+    vi.stubEnv("AWS_EC2_METADATA_DISABLED", "false");
+    expect(setting()).toBe("false");
   });
 });
 

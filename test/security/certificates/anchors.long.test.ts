@@ -59,7 +59,7 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
 /** Node reads NODE_EXTRA_CA_CERTS only at its start. */
 function inProcess(module: string, call: string): (url: string) => Promise<void> {
   return async (url) => {
-    const keys = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "secret" };
+    const keys = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "secret", AWS_EC2_METADATA_DISABLED: "true" };
     const script = `const url = process.argv[2]; import(process.argv[1]).then((it) => ${call})`;
     const env = { ...keys, AWS_ENDPOINT_URL: url, AWS_MAX_ATTEMPTS: "1", NODE_EXTRA_CA_CERTS: caFile };
     const child = spawn(process.execPath, ["-e", script, join(SRC, module), url], { env });
