@@ -7,12 +7,13 @@ async function main({ endpoints, ca, otherCa, token, plain, name }) {
       .catch((error) => error instanceof SynodError && error.code);
   const seen = { wrongToken: await codeWith({ ca, token: "wrong" }, timeoutMs) };
 
-  const suspicious = new SynodClient({ endpoints, credentials: { ca: otherCa, token }, timeoutMs });
-  seen.wrongCa = await new Promise((resolve) => {
-    suspicious.on("disconnected", (error) => resolve(error.message));
-    suspicious.get("a").then(resolve, resolve);
-  });
-  await suspicious.close();
+  {
+    await using suspicious = new SynodClient({ endpoints, credentials: { ca: otherCa, token }, timeoutMs });
+    seen.wrongCa = await new Promise((resolve) => {
+      suspicious.on("disconnected", (error) => resolve(error.message));
+      suspicious.get("a").then(resolve, resolve);
+    });
+  }
 
   const withoutTls = new SynodClient({ endpoints: plain, timeoutMs }).bytes();
   await withoutTls.put(name, new Uint8Array(1_000_000).fill(7));
@@ -36,9 +37,13 @@ async function main({ endpoints, ca, otherCa, token, plain, name }) {
 
   seen.watched = [];
   for await (const { value } of watch) if (seen.watched.push(value) === 3) break;
-  const mirror = await client.mirror("count");
+  using mirror = await client.mirror("count");
   seen.mirrored = mirror.get("count");
-  mirror.close();
+  {
+    await using lease = await connection.keepLease();
+    await client.put("leased", 1, { lease: lease.id });
+  }
+  seen.afterLease = await client.get("leased");
   // Three clients stay open, and the process must end all the same.
   console.log(JSON.stringify(seen));
 }

@@ -1,7 +1,9 @@
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import synod from "../../package.json" with { type: "json" };
 import { ROOT, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { createCa } from "../../src/security/certificates/issue-certificates.ts";
@@ -9,15 +11,7 @@ import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Program } from "../harness/program.ts";
 import { ca, FILES, secret, SecureCluster } from "../security/access/secure-cluster.ts";
 
-const RUNTIMES = [
-  ["node20"],
-  ["node22"],
-  ["node24"],
-  ["node26"],
-  ["node"],
-  ["bun"],
-  ["deno", "run", "--allow-net", "--allow-env", "--allow-sys"],
-];
+const RUNTIMES = [["node"], ["bun"], ["deno", "run", "--allow-net", "--allow-env", "--allow-sys"]];
 const FIRST_LINES = {
   "program.mjs": 'import { SynodClient, SynodError } from "synod-client";',
   "program.cjs": 'const { SynodClient, SynodError } = require("synod-client");',
@@ -56,15 +50,9 @@ it("installs one dependency, and less than 1 MB in blocks of 4 KiB", () => {
   ).toBeLessThan(1_000_000);
 });
 
-it.runIf(RUNTIMES.every(([runtime = ""]) => findTool(runtime)))("promises the releases that run below", async () => {
+it.runIf(findTool("bun"))("promises the Node.js of the other packages, and the Bun that runs below", async () => {
   const { engines } = JSON.parse(readFileSync(join(cwd, "node_modules/synod-client/package.json"), "utf8"));
-  const rangeOf = async (tool: string) => (await run(findTool(tool) ?? "", ["--version"])).replace(/^v?/, "^");
-  const nodes = await Promise.all(
-    RUNTIMES.flat()
-      .filter((name) => /^node\d/.test(name))
-      .map(rangeOf),
-  );
-  expect(engines).toEqual({ node: nodes.join(" || "), bun: await rangeOf("bun") });
+  expect(engines).toEqual({ node: synod.engines.node, bun: `^${await run("bun", ["--version"])}` });
 });
 
 it("runs the example of its README", async () => {
@@ -105,9 +93,33 @@ describe.for(RUNTIMES)("in %s", ([runtime = "", ...flags]) => {
         afterRelease: "SYNOD_ERR_LOCK_LOST",
         watched: [1, 2, 3],
         mirrored: 3,
+        afterLease: null,
       });
     },
   );
+});
+
+// The programs above cannot reach every line, and the client's sources may use any built-in that Node.js has.
+describe.for(["bun", "deno"])("%s", (runtime) => {
+  it.runIf(findTool(runtime))("has the JavaScript built-ins of this Node.js", async () => {
+    // A new context has only the globals of the language, without those that Node.js adds.
+    const globals: string[] = runInNewContext("Object.getOwnPropertyNames(globalThis)");
+    const standard = globals.filter((name) => !["console", "globalThis", "WebAssembly"].includes(name));
+    write(
+      "built-ins.mjs",
+      `const namesIn = (path, holder) => Object.getOwnPropertyNames(holder ?? {}).map((name) => path + "." + name);
+      for (const name of ${JSON.stringify(standard)}.filter((name) => name in globalThis)) {
+        const value = globalThis[name];
+        console.log([name, ...namesIn(name, value), ...namesIn(name + ".prototype", value?.prototype)].join("\\n"));
+      }`,
+    );
+    const namesOf = async (program: string) => new Set((await run(program, ["built-ins.mjs"], { cwd })).split("\n"));
+    const inNode = await namesOf(process.execPath);
+    expect(inNode).toContain("Map.prototype.getOrInsert");
+    // The language does not require these two, and Deno lacks them.
+    const optional = new Set(["Object.prototype.__proto__", "Error.prepareStackTrace"]);
+    expect([...inNode.difference(optional).difference(await namesOf(runtime))]).toEqual([]);
+  });
 });
 
 describe("its types", () => {
@@ -158,12 +170,5 @@ import type { Cluster } from "./synod/local/testing/index.js";
 export const clientOf = (cluster: Cluster): SynodClient => cluster.client;`,
     );
     await check({ files: ["both.mts"], compilerOptions: { module: "nodenext", strict: true, skipLibCheck: true } });
-  });
-
-  // The programs above cannot reach every line.
-  it("come from sources that use only the JavaScript of Node.js 20", async () => {
-    const lib = ["es2023", "es2024.string", "es2024.arraybuffer"];
-    const compilerOptions = { lib, typeRoots: [join(ROOT, "node_modules/@types")] };
-    await check({ extends: join(ROOT, "tsconfig.json"), compilerOptions, include: [join(ROOT, "src/index.ts")] });
   });
 });
