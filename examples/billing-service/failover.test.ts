@@ -3,9 +3,8 @@ import { test } from "node:test";
 import { startCluster } from "synod/testing";
 import { runReplica } from "./service.ts";
 
-await test("another replica continues the invoices, without a gap or a duplicate", async (t) => {
-  const cluster = await startCluster({ members: 3 });
-  t.after(() => cluster.close());
+await test("another replica continues the invoices, without a gap or a duplicate", async () => {
+  await using cluster = await startCluster({ members: 3 });
   const shop = cluster.client.namespace("shop/");
   await shop.json().put("config/every-ms", 20);
   const clients = { a: cluster.connect(), b: cluster.connect(), c: cluster.connect() };

@@ -8,11 +8,11 @@ import { z } from "zod";
 /** Runs one replica until `synod` is closed. */
 export async function runReplica(synod: SynodClient, name: string): Promise<void> {
   const shop = synod.namespace("shop/");
-  const config = await shop.json(z.number().positive()).mirror("config/");
-  const replicas = await shop.namespace("replicas/").mirror("");
+  using config = await shop.json(z.number().positive()).mirror("config/");
+  using replicas = await shop.namespace("replicas/").mirror("");
   const counters = shop.json(z.object({ visits: z.number() }));
 
-  const server = createServer((_request, response) => {
+  await using server = createServer((_request, response) => {
     counters
       .update("counters", (old) => ({ visits: (old?.visits ?? 0) + 1 }))
       .then(
@@ -35,5 +35,4 @@ export async function runReplica(synod: SynodClient, name: string): Promise<void
       await pause(config.get("config/every-ms") ?? 1_000, null, { signal });
     }
   });
-  server.close();
 }

@@ -1,6 +1,7 @@
 import { SynodClient } from "synod";
 
-const client = new SynodClient().json<number>();
+await using synod = new SynodClient();
+const client = synod.json<number>();
 
 /** Creates the accounts, unless another process has done it. */
 await client.transaction({

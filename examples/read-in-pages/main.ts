@@ -1,6 +1,6 @@
 import { SynodClient } from "synod";
 
-const client = new SynodClient();
+await using client = new SynodClient();
 
 // A transaction has up to 128 steps.
 for (let first = 0; first < 1_000; first += 100) {
@@ -15,4 +15,3 @@ for await (const { value } of client.list("orders/")) {
   if (value === "open") open += 1;
 }
 console.log(`There were ${open} orders. Now there are ${(await client.range("orders/")).count}.`);
-await client.close();

@@ -61,9 +61,8 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * does not come back.
    *
    * @example
-   *   const lease = await client.keepLease({ ttlMs: 10_000 });
+   *   await using lease = await client.keepLease({ ttlMs: 10_000 });
    *   await client.put("workers/a", "busy", { lease: lease.id });
-   *   await lease.close();
    *
    * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the grant was sent, but no response came. Such a lease expires with its TTL.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.

@@ -115,7 +115,7 @@ describe.each(["import", "require"])("the members that a program loads with %s",
 describe("the tests in docs/how-to/testing.md", () => {
   const page = readFileSync(join(ROOT, "docs/how-to/testing.md"), "utf8");
   const tests = [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join("\n");
-  const withGlobals = tests.replace('import { afterEach, test } from "node:test";', "");
+  const withGlobals = tests.replace('import { test } from "node:test";', "");
   const options = ["--testTimeout=120000"];
 
   it("pass in node:test", () => {

@@ -8,10 +8,9 @@ export type { Cluster, ClusterOptions };
  * Starts a real cluster for a test, and resolves once it has a leader.
  *
  * @example
- *   const cluster = await startCluster({ members: 3 });
+ *   await using cluster = await startCluster({ members: 3 });
  *   await cluster.kill(await cluster.leader());
  *   await cluster.client.put("still", "works");
- *   await cluster.close();
  *
  * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, or this platform cannot run a member.
  */
