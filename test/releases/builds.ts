@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { SynodClient } from "../../src/index.ts";
 import { VERSION } from "../../src/server/process/version.ts";
 import { ROOT, run } from "../../tools/programs.ts";
-import { RELEASES } from "../../tools/release/table.ts";
+import { type Release, RELEASES } from "../../tools/release/table.ts";
 import { SYNOD } from "../harness/process/separate-members.ts";
 
 /** Has a built copy of each release, named by its commit. */
@@ -25,10 +25,9 @@ export interface Build {
 
 export const THIS_BUILD: Build = { version: VERSION, directory: ROOT, synod: SYNOD, SynodClient };
 
-/** Builds a release, by default the newest one, unless it is in the cache. That needs Git's history and npm's registry. */
-export async function buildRelease(wanted?: string): Promise<Build> {
-  const release = RELEASES.findLast(({ version }) => wanted === undefined || version === wanted);
-  if (release === undefined) throw new Error(`tools/release/table.ts has no release ${wanted}.`);
+/** Builds the newest release, unless it is in the cache. That needs Git's history and npm's registry. */
+export async function buildRelease(): Promise<Build> {
+  const release = RELEASES.at(-1) as Release;
   const directory = join(CACHE, release.commit);
   if (!existsSync(directory)) await buildCommit(release.commit, directory);
   return {
@@ -51,9 +50,9 @@ async function buildCommit(commit: string, directory: string): Promise<void> {
       });
     });
     await run("tar", ["-xf", "sources.tar"], { cwd });
-    // The scripts would download another Node.js.
+    // The build needs no install scripts, and those of release 0.2.0 would download another Node.js.
     await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--no-audit"], { cwd });
-    await run(process.execPath, ["build.mjs"], { cwd });
+    await run("npm", ["run", "prepare"], { cwd });
     await rename(cwd, directory).catch((error: unknown) => {
       if (!existsSync(directory)) throw error;
     });

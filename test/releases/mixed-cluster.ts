@@ -64,7 +64,7 @@ export class MixedCluster {
   }
 
   /** Starts a member that is not running, and resolves once it listens. */
-  async launch(build: Build, name: string, flags: readonly string[] = []): Promise<void> {
+  async #launch(build: Build, name: string, flags: readonly string[] = []): Promise<void> {
     await this.members.launch(name, this.address(name), {
       entry: [...build.synod, "node"],
       nodeOptions: [...this.flags, "--etcd-listen", this.etcd(name), ...flags],
@@ -72,8 +72,8 @@ export class MixedCluster {
   }
 
   /** Starts all members that are not running, which `names` must list. Resolves once all are ready and linked. */
-  async start(build: Build, names: readonly string[] = NAMES): Promise<void> {
-    await Promise.all(names.map((name) => this.launch(build, name)));
+  async start(build: Build, names: readonly string[] = NAMES, flags: readonly string[] = []): Promise<void> {
+    await Promise.all(names.map((name) => this.#launch(build, name, flags)));
     await this.security.untilAll(
       ({ health, configuration, peers }) =>
         health.ready && configuration.voters.length === NAMES.length && peers.every(({ link }) => link === "up"),

@@ -44,7 +44,7 @@ interface Place {
 
 let previous: Build;
 beforeAll(async () => {
-  previous = await buildRelease("0.1.0");
+  previous = await buildRelease();
 }, INSTALL_MS);
 
 function connect({ SynodClient }: Build, endpoints: string[]): SynodClient {
@@ -157,7 +157,7 @@ it.skipIf(!hasGo())(
         ["HTTP that crashes", httpCaller(site(urls), 0.5)],
         ["this client", clientCaller(connect(THIS_BUILD, urls), random.fork())],
         ["this client, other members", clientCaller(connect(THIS_BUILD, urls.toReversed()), random.fork())],
-        ["the client of 0.1.0", clientCaller(connect(previous, urls), random.fork())],
+        ["the previous release's client", clientCaller(connect(previous, urls), random.fork())],
         ["etcd's mutex", mutexCaller(mutex, etcd)],
         ["etcd's Lock service", lockServiceCaller(site(etcd))],
       ];

@@ -18,10 +18,10 @@ const STEPS: readonly (readonly [string, string[] | null, Record<string, number>
 
 let previous: Build;
 beforeAll(async () => {
-  previous = await buildRelease("0.1.0");
+  previous = await buildRelease();
 }, INSTALL_MS);
 
-it("new workers, and a mixed group, move the same partitions to the same owners as those of 0.1.0", async () => {
+it("new workers, and a mixed group, move the same partitions to the same owners as those of the previous release", async () => {
   const cluster = await startCluster();
   onTestFinished(() => cluster.close());
   const groups = [[previous], [THIS_BUILD], [previous, THIS_BUILD], [THIS_BUILD, previous]];

@@ -1,7 +1,10 @@
-// The update from 0.1.0, which raises the state version.
+// The update of a cluster that the previous release has held at state version 1.
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { readBackup } from "../../src/backup/archive/backup-location.ts";
+import { RawClient } from "../../src/client/raw-client.ts";
+import { readHistory } from "../../src/console/server/history.ts";
+import { Reader } from "../../src/console/server/reader.ts";
 import { keyFromText } from "../../src/store/key.ts";
 import { NAMES } from "../fixtures/members.ts";
 import { holdLock } from "../harness/hold-lock.ts";
@@ -10,15 +13,17 @@ import { INSTALL_MS } from "../support/private-clone.ts";
 import { type Build, buildRelease, THIS_BUILD } from "./builds.ts";
 import { MixedCluster, RULES } from "./mixed-cluster.ts";
 
+const HELD = ["--hold-state-version", "1"];
+
 let previous: Build;
 beforeAll(async () => {
-  previous = await buildRelease("0.1.0");
+  previous = await buildRelease();
 }, INSTALL_MS);
 
-it("0.1.0 is updated under load with a way back, and a point before and after can be restored", async () => {
+it("a held cluster is updated under load with a way back, rises once the hold is lifted, and is restored before and after", async () => {
   const cluster = await MixedCluster.create({ tls: true });
   const { members, security } = cluster;
-  await cluster.start(previous);
+  await cluster.start(previous, NAMES, HELD);
   await security.setAccess({ clients: "Require", rules: RULES });
   const [oldClient, client] = [cluster.client(previous), cluster.client(THIS_BUILD)];
   const archive = join(members.directory, "archive");
@@ -43,17 +48,15 @@ it("0.1.0 is updated under load with a way back, and a point before and after ca
   const roll = async (build: Build, flags: readonly string[], stateVersion: number): Promise<void> => {
     for (const name of NAMES) {
       await members.stop(name);
-      await cluster.launch(build, name, flags);
-      await cluster.start(build, []);
+      await cluster.start(build, [name], flags);
       const goal = writes + 100;
       await Promise.race([expect.poll(() => writes).toBeGreaterThan(goal), ...load]);
     }
     await security.untilAll((status) => status.stateVersion === stateVersion);
   };
-  const held = ["--hold-state-version", "1"];
-  await roll(THIS_BUILD, held, 1);
+  await roll(THIS_BUILD, HELD, 1);
   await client.put("held back", "");
-  await roll(previous, [], 1);
+  await roll(previous, HELD, 1);
   await roll(THIS_BUILD, [], 2);
   const after = await oldClient.put("after", "");
   done.abort();
@@ -105,31 +108,31 @@ it("0.1.0 is updated under load with a way back, and a point before and after ca
     );
     await restored.members.stopAll();
   }
-
-  await members.stop("a");
-  const refusal = cluster.run(
-    previous,
-    "node",
-    "--name",
-    "a",
-    "--data",
-    members.dataDir("a"),
-    "--listen",
-    cluster.address("a"),
-    ...cluster.flags,
-  );
-  await expect(refusal).rejects.toThrow(/SYNOD_ERR_VERSION.*state version 2/);
 });
 
-it("kv history shows large values from members of 0.1.0, which ignore its request to omit them", async () => {
+it("held members of either release tell the history and the usage, without times and authors", async () => {
   const cluster = await MixedCluster.create({ tls: false });
-  await cluster.start(previous);
-  const client = cluster.client(previous);
+  await Promise.all([cluster.start(THIS_BUILD, ["a"], HELD), cluster.start(previous, ["b", "c"], HELD)]);
+  const client = cluster.client(THIS_BUILD);
   for (const name of ["first", "second"]) await client.put("large", `${name}\n`.padEnd(10_000, "x"));
-  const history = await cluster.run(THIS_BUILD, "kv", "history", "large");
-  expect(history.match(/^ *[-+] (first|second)$/gm)?.map((line) => line.trim())).toEqual([
-    "- first",
-    "+ second",
-    "+ first",
-  ]);
+  await client.put("gone", "soon");
+  const { revision } = await client.delete("gone");
+  for (const name of ["a", "b"]) {
+    const endpoint = cluster.address(name);
+    const [history, usage] = await Promise.all([
+      cluster.run(THIS_BUILD, "kv", "history", "large", "--endpoint", endpoint),
+      cluster.run(THIS_BUILD, "usage", "--endpoint", endpoint),
+    ]);
+    const lines = history.match(/^ *[-+] (first|second)$/gm)?.map((line) => line.trim());
+    expect(lines).toEqual(["- first", "+ second", "+ first"]);
+    expect(history).toContain("no write in it has a time");
+    expect(usage).toMatch(/FILLED BY +BYTES\n\(unknown\) +10,\d{3}\n/);
+
+    const raw = new RawClient({ endpoints: [endpoint] });
+    onTestFinished(() => raw.calls.close());
+    const reader = new Reader(raw, [""]);
+    await reader.confirm();
+    const { latest } = await readHistory(reader, keyFromText("gone"), 0);
+    expect(latest).toEqual({ versions: [], end: "created", deletion: { revision } });
+  }
 });

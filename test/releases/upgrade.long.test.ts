@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, it } from "vitest";
-import type { SynodClient } from "../../src/index.ts";
+import type { Change, SynodClient } from "../../src/index.ts";
 import { PARTS, readStore, readUsers, writeKeys, writeLeases, writeOnce, writeUser } from "../fixtures/contents.ts";
 import { NAMES } from "../fixtures/members.ts";
 import { Gateway } from "../harness/etcd/gateway.ts";
@@ -39,16 +39,11 @@ async function startPrevious(secured: boolean) {
 }
 
 /** Updates one member at a time. `meanwhile` runs while each is down, and again when it is back. */
-async function update(
-  cluster: MixedCluster,
-  meanwhile = async (): Promise<void> => {},
-  flags: readonly string[] = [],
-): Promise<void> {
+async function update(cluster: MixedCluster, meanwhile: () => Promise<void>): Promise<void> {
   for (const name of NAMES) {
     await cluster.members.stop(name);
     await meanwhile();
-    await cluster.launch(THIS_BUILD, name, flags);
-    await cluster.start(THIS_BUILD, []);
+    await cluster.start(THIS_BUILD, [name]);
     await meanwhile();
   }
   await expectVersions(cluster, THIS_BUILD);
@@ -59,10 +54,10 @@ async function expectVersions({ members, security }: MixedCluster, { version }: 
   expect(statuses).toMatchObject(NAMES.map(() => ({ version })));
 }
 
-/** Saves a backup, and returns its path. Without a token, that needs the cluster key. */
-async function saveBackup(cluster: MixedCluster, secured: boolean, build = previous): Promise<string> {
+/** Saves a backup with the previous release, and returns its path. Without a token, that needs the cluster key. */
+async function saveBackup(cluster: MixedCluster, secured: boolean): Promise<string> {
   const path = join(cluster.members.directory, "full.backup");
-  await cluster.run(build, "backup", "save", path, ...(secured ? [] : ["--key-dir", cluster.security.keyDir]));
+  await cluster.run(previous, "backup", "save", path, ...(secured ? [] : ["--key-dir", cluster.security.keyDir]));
   return path;
 }
 
@@ -101,9 +96,71 @@ async function whileWriting(
   return acknowledged;
 }
 
-it("secured data stays closed after an update, and the previous release starts on it while the state version is held", async () => {
+/** Uses keys, leases and locks below `library/`. `watch` must have begun on that prefix. */
+async function expectLibraryToWork(client: SynodClient, watch: AsyncIterable<Change>): Promise<void> {
+  await client.put("library/color", "red");
+  await client.transaction({
+    if: [{ key: "library/color", value: "red" }],
+    then: [{ put: "library/color", value: "blue" }],
+  });
+  expect(await client.get("library/color")).toMatchObject({ value: "blue" });
+  await client.delete("library/color");
+
+  const { id } = await client.grantLease({ ttlMs: 3_600_000 });
+  await client.put("library/leased", "yes", { lease: id });
+  await client.renewLease(id);
+  await client.revokeLease(id);
+
+  await client.withLock("job", async (lock) => {
+    const second = client.withLock("job", () => {}, { waitMs: 0 });
+    await expect(second).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+    await lock.client.put("library/last", "fenced");
+  });
+
+  const seen = [];
+  for await (const { key, value } of watch) {
+    seen.push(`${key}=${value}`);
+    if (key === "library/last") break;
+  }
+  expect(seen.join(" ")).toBe(
+    "library/color=red library/color=blue library/color=null library/leased=yes library/leased=null library/last=fenced",
+  );
+}
+
+/** Uses keys, leases, locks and a watch below `new/` with the command line of `build`, on members of `members`. */
+async function expectCommandsToWork(cluster: MixedCluster, build: Build, members: Build): Promise<void> {
+  const synod = (line: string, ...more: string[]) => cluster.run(build, ...line.split(" "), ...more);
+  expect(await synod("--version")).toBe(build.version);
+  expect(JSON.parse(await synod("status --json"))).toMatchObject({ version: members.version });
+  expect(await synod("status")).toContain("leader");
+
+  const { revision } = JSON.parse(await synod("kv put new/color red --json"));
+  const watch = cluster.command(build, "watch", "new/", "--from", String(revision));
+  const transaction = { if: [{ key: "new/color", value: "red" }], then: [{ put: "new/color", value: "blue" }] };
+  writeFileSync(join(cluster.members.directory, "transaction.json"), JSON.stringify(transaction));
+  await synod("kv txn transaction.json");
+  expect(await synod("kv get new/color")).toBe("blue");
+  await synod("kv del new/color");
+
+  const lease = await synod("lease grant --ttl 1h");
+  await synod("kv put new/leased yes --lease", lease);
+  await synod("lease renew", lease);
+  expect(await synod("kv list new/ --values")).toBe("new/leased\tyes");
+  await synod("lease revoke", lease);
+
+  await expect(synod("lock log/lock --no-wait -- true")).rejects.toThrow("ended with 113");
+  await synod("lock job --", ...build.synod, "kv", "put", "new/last", "fenced");
+  expect(await synod("kv list new/ --values")).toBe("new/last\tfenced");
+  await watch.says(/fenced/);
+  expect(watch.output).toMatch(/red.*blue.*yes.*fenced/s);
+  expect(await synod("locks")).toMatch(/log\/lock +lock +holds/);
+}
+
+it("the previous release starts on updated data while the state version is held, and secured data stays closed", async () => {
   const { cluster, stored } = await startPrevious(true);
-  await update(cluster, undefined, ["--hold-state-version", "1"]);
+  const { stateVersion } = await cluster.security.admin().status();
+  await cluster.members.stopAll();
+  await cluster.start(THIS_BUILD, NAMES, ["--hold-state-version", String(stateVersion)]);
   await cluster.members.stopAll();
   await cluster.start(previous);
   expect(await readStore(cluster.client(previous), stored.revision)).toEqual(stored);
@@ -114,23 +171,20 @@ it("secured data stays closed after an update, and the previous release starts o
   await expectAnonymousRead(cluster, { allowed: false });
 });
 
-it("the members of the previous release give whole results, and its exports are imported", async () => {
-  const cluster = await MixedCluster.create({ tls: false });
-  await cluster.start(previous);
+it("this client library and command line work with members of the previous release, and import its exports", async () => {
+  const { cluster, stored } = await startPrevious(true);
   const client = cluster.client(THIS_BUILD);
-  const keys = ["k/1", "k/2", "k/3"];
-  for (const key of keys) await client.put(key, "x".repeat(600_000));
-  await client.put("k/process", "1", { lease: (await client.grantLease({ ttlMs: 600_000 })).id });
-  const file = join(cluster.members.directory, "old.jsonl");
-  writeFileSync(file, (await cluster.run(previous, "kv", "export", "k/")).replace(/^Exported.*$/m, ""));
-  expect(await cluster.run(THIS_BUILD, "kv", "export", "k/p")).toContain('"leased":true');
+  expect(await readStore(client, stored.revision)).toEqual(stored);
+  using watch = client.watch("library/");
+  await watch.begun;
+  await expectLibraryToWork(client, watch);
+  await expectCommandsToWork(cluster, THIS_BUILD, previous);
 
-  const { results } = await client.transaction({ then: [{ delete: { prefix: "k/" }, returnPrevious: true }] });
-  expect(results).toMatchObject([{ previous: [...keys, "k/process"].map((key) => ({ key })) }]);
-  expect(await cluster.run(THIS_BUILD, "kv", "import", file)).toBe("Imported 3 keys.");
-  await client.put("trial", "1", { ttlMs: 600_000 });
-  await expect(cluster.run(THIS_BUILD, "kv", "export", "trial")).rejects.toThrow("SYNOD_ERR_UPDATING");
-  await expect(cluster.run(THIS_BUILD, "locks")).rejects.toThrow("SYNOD_ERR_UPDATING");
+  const file = join(cluster.members.directory, "old.jsonl");
+  writeFileSync(file, (await cluster.run(previous, "kv", "export", "new/")).replace(/^Exported.*$/m, ""));
+  await client.delete({ prefix: "new/" });
+  await cluster.run(THIS_BUILD, "kv", "import", file);
+  expect(await client.get("new/last")).toMatchObject({ value: "fenced" });
 });
 
 it("members of both releases keep their links and their leader while the cluster key is replaced", async () => {
@@ -153,8 +207,10 @@ describe.each([
   { access: "without access.json", secured: false },
   { access: "under Require", secured: true },
 ])("the previous release, $access,", ({ secured }) => {
-  it("is updated under load, and loses no data, no acknowledged write and no lock", async () => {
+  it("is updated under load, loses no data, write or lock, and its client library and command line go on", async () => {
     const { cluster, client, stored } = await startPrevious(secured);
+    using watch = client.watch("library/");
+    await watch.begun;
     const lock = await holdLock(client, "held", { ttlMs: STEP_TIMEOUT_MS });
     // The cluster refuses the writes of this client as soon as the lock is lost.
     const acknowledged = await whileWriting(lock.client, (moreWrites) => update(cluster, moreWrites));
@@ -174,76 +230,13 @@ describe.each([
     expect((await writeOnce(client, "log")).revision).toBeLessThan(stored.revision);
     for (const reader of readers) expect(await readStore(reader, stored.revision)).toEqual(stored);
     await expectAnonymousRead(cluster, { allowed: !secured });
-    await expectUsers(cluster);
-  });
 
-  it("has a client library that works with updated members", async () => {
-    const { cluster, client, stored } = await startPrevious(secured);
-    using watch = client.watch("new/");
-    await watch.begun;
-    await update(cluster);
     expect(await readStore(client, stored.revision)).toEqual(stored);
     expect(await client.status()).toMatchObject({ version: THIS_BUILD.version });
-
-    await client.put("new/color", "red");
-    await client.transaction({ if: [{ key: "new/color", value: "red" }], then: [{ put: "new/color", value: "blue" }] });
-    expect(await client.get("new/color")).toMatchObject({ value: "blue" });
-    await client.delete("new/color");
-
-    const { id } = await client.grantLease({ ttlMs: 3_600_000 });
-    await client.put("new/leased", "yes", { lease: id });
-    await client.renewLease(id);
-    await client.revokeLease(id);
-
-    await client.withLock("job", async (lock) => {
-      const second = client.withLock("job", () => {}, { waitMs: 0 });
-      await expect(second).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
-      await lock.client.put("new/last", "fenced");
-    });
-
-    const seen = [];
-    for await (const { key, value } of watch) {
-      seen.push(`${key}=${value}`);
-      if (key === "new/last") break;
-    }
-    expect(seen.join(" ")).toBe(
-      "new/color=red new/color=blue new/color=null new/leased=yes new/leased=null new/last=fenced",
-    );
-  });
-
-  it("has a command line that works with updated members", async () => {
-    const { cluster } = await startPrevious(secured);
-    await update(cluster);
-    const synod = (line: string, ...more: string[]) => cluster.run(previous, ...line.split(" "), ...more);
-    expect(await synod("--version")).toBe(previous.version);
-    expect(JSON.parse(await synod("status --json"))).toMatchObject({ version: THIS_BUILD.version });
-    expect(await synod("status")).toContain("leader");
-
-    const { revision } = JSON.parse(await synod("kv put new/color red --json"));
-    const watch = cluster.command(previous, "watch", "new/", "--from", String(revision));
-    const transaction = { if: [{ key: "new/color", value: "red" }], then: [{ put: "new/color", value: "blue" }] };
-    writeFileSync(join(cluster.members.directory, "transaction.json"), JSON.stringify(transaction));
-    await synod("kv txn transaction.json");
-    expect(await synod("kv get new/color")).toBe("blue");
-    await synod("kv del new/color");
-
-    const lease = await synod("lease grant --ttl 1h");
-    await synod("kv put new/leased yes --lease", lease);
-    await synod("lease renew", lease);
-    expect(await synod("kv list new/ --values")).toBe("new/leased\tyes");
-    await synod("lease revoke", lease);
-
-    await expect(synod("lock log/lock --no-wait -- true")).rejects.toThrow("ended with 113");
-    await synod("lock job --", ...previous.synod, "kv", "put", "new/last", "fenced");
-    expect(await synod("kv list new/ --values")).toBe("new/last\tfenced");
-    await watch.says(/fenced/);
-    expect(watch.output).toMatch(/red.*blue.*yes.*fenced/s);
-
-    // A command that reads backups must not be behind the state version.
-    await expect(saveBackup(cluster, secured)).rejects.toThrow(
-      "the state has version 2, which this release does not know",
-    );
-    await cluster.run(THIS_BUILD, "backup", "check", await saveBackup(cluster, secured, THIS_BUILD));
+    await expectLibraryToWork(client, watch);
+    await expectCommandsToWork(cluster, previous, THIS_BUILD);
+    await cluster.run(THIS_BUILD, "backup", "check", await saveBackup(cluster, secured));
+    await expectUsers(cluster);
   });
 
   it("saves a backup that this build restores", async () => {
