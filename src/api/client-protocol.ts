@@ -35,18 +35,11 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
 export const CLIENT_PATH = "/v1/client";
 
 /**
- * In a handshake, each side's version of this protocol. Release 0.1.0 leaves it out, and has version 1. Its members
- * close the connection at a request that they do not know, and its clients must get no times and authors.
+ * In a handshake, each side's version of this protocol. A side that leaves the header out counts as version 1, which
+ * has no times and authors in its records, and cannot wait for a lock. Members refuse such a client.
  */
 export const PROTOCOL_HEADER = "synod-protocol";
 export const PROTOCOL = 2;
-
-/** The first version of the protocol that has this query. The request `wait` came with version 2. */
-export function protocolOf(query: Query): number {
-  const isFirst =
-    query.type === "leases" ? query.after === undefined : query.type === "range" || query.type === "lease";
-  return isFirst ? 1 : 2;
-}
 
 /** Size limit for a message to a member. */
 export const MAX_MESSAGE_BYTES = LIMITS.messageBytes.value;

@@ -1,5 +1,5 @@
 import { errorForCode } from "../base/limit-errors.ts";
-import { hasCode, SynodError } from "../base/errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { Refusal } from "../engine/state-machine.ts";
 import type { TransactionResult } from "../store/transactions/transaction.ts";
 
@@ -13,12 +13,6 @@ export function refusalError({ code, revision, limit }: Refusal & { readonly rev
     default:
       return errorForCode(code, limit);
   }
-}
-
-/** For `catch`: null if the member's release is too old for the query. */
-export function unlessUpdating(error: unknown): null {
-  if (hasCode(error, "SYNOD_ERR_UPDATING")) return null;
-  throw error;
 }
 
 /** The error for a transaction whose records cannot be returned. Any other code would say that nothing has changed. */

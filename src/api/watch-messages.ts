@@ -1,6 +1,6 @@
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { readRecord, readStamp, sendsStamp, writeRecord, writeStamp } from "../store/record-codec.ts";
+import { isStamped, readRecord, readStamp, writeRecord, writeStamp } from "../store/record-codec.ts";
 import type { Change } from "../store/records.ts";
 import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-types.ts";
 
@@ -10,8 +10,7 @@ import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-
  *
  *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
  *               flags: 1 begin at the position, not with the next change; 2 puts only; 4 deletes only;
- *               2 and 4 together: leased keys only; 8 without the previous records; 16 omit large values,
- *               which members of 0.1.0 ignore
+ *               2 and 4 together: leased keys only; 8 without the previous records; 16 omit large values
  *     unwatch   op u8, id u32 of the watch
  *
  * The member responds with
@@ -87,13 +86,13 @@ export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch,
   writer.u32(changes.length);
   for (const { key, revision, record, previous, deletion, omittedBytes } of changes) {
     const shown = withPrevious ? previous : null;
-    const isStamped = sendsStamp(writer, deletion);
-    const flags = (record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (isStamped ? HAS_STAMP : 0);
+    const hasStamp = isStamped(deletion);
+    const flags = (record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (hasStamp ? HAS_STAMP : 0);
     writer.u8(omittedBytes ? flags | HAS_OMITTED : flags);
     writer.u53(revision).bytes(key);
     if (record !== null) writeRecord(writer, record);
     if (shown !== null) writeRecord(writer, shown);
-    if (isStamped) writeStamp(writer, deletion);
+    if (hasStamp) writeStamp(writer, deletion);
     if (omittedBytes) writer.u32(omittedBytes);
   }
 }

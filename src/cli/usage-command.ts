@@ -1,6 +1,5 @@
 import { Command } from "commander";
 import { rangeOf } from "../api/bytes.ts";
-import { unlessUpdating } from "../api/refusal.ts";
 import { reachOf } from "../kv/revert/revision-at.ts";
 import type { RawClient } from "../client/raw-client.ts";
 import { pagesOf } from "../client/values/pages.ts";
@@ -35,7 +34,7 @@ async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<v
   await using client = connectRaw(endpoint);
   // Wait for the cluster first, because `loadOf` does not retry.
   const status = (await client.calls.run({ op: "status" }, {})) as Status;
-  const { read, quotas = [] } = await callMember(endpoint, (url) => memberAt(url).permissions());
+  const { read, quotas } = await callMember(endpoint, (url) => memberAt(url).permissions());
   const seesAll = read.includes("");
   // A client that may not read the whole prefix sees its own parts of it.
   const parts = new Reader(client, read).partsOf(prefix);
@@ -85,8 +84,7 @@ async function historyTable(client: RawClient, prefixes: readonly string[]): Pro
   const sums = new Map<string, number>();
   let reach = "";
   for (const prefix of prefixes) {
-    const survey = await client.read({ type: "history", ...rangeOf(prefix), timeMs: 0 }, {}).catch(unlessUpdating);
-    if (survey === null) return "This member's release does not tell the use of quotas, or who fills the history.\n";
+    const survey = await client.read({ type: "history", ...rangeOf(prefix), timeMs: 0 }, {});
     for (const { author = "(unknown)", bytes } of survey.authors) sums.set(author, (sums.get(author) ?? 0) + bytes);
     reach = reachOf(survey);
   }

@@ -19,7 +19,6 @@ import {
   MAX_REPLY_BYTES,
   PROTOCOL,
   PROTOCOL_HEADER,
-  protocolOf,
   writeReadRequest,
   writeStatusRequest,
   writeUnwatchRequest,
@@ -114,7 +113,6 @@ export class ClientConnection {
   #batchNumber = 1;
   #flushScheduled = false;
   #greeting: Greeting = { cluster: null, isReady: false };
-  #protocol = Infinity;
   #lastId = 0;
   #closed = false;
   #retired = false;
@@ -151,7 +149,6 @@ export class ClientConnection {
     this.#socket.on("message", (data: Buffer) => this.#receive(data));
     this.#socket.on("upgrade", (response) => {
       this.#stream = response.socket;
-      this.#protocol = Number(response.headers[PROTOCOL_HEADER] ?? 1);
       this.#greeting = greetingOf(response);
     });
     this.#socket.on("unexpected-response", (_request, response) => (this.#greeting = greetingOf(response)));
@@ -169,11 +166,6 @@ export class ClientConnection {
    */
   get greeting(): Greeting {
     return this.#greeting;
-  }
-
-  /** The member's version of the client protocol. Infinity until the connection is open. */
-  get protocol(): number {
-    return this.#protocol;
   }
 
   get isOpen(): boolean {
@@ -210,7 +202,7 @@ export class ClientConnection {
 
   /** Values in the response are views into the received message. Copy anything that you want to keep. */
   read(query: Query, consistency: Consistency, done: ReadCallback): void {
-    const refusal = this.#refusal(protocolOf(query));
+    const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);
     writeReadRequest(this.#batch, this.#add({ op: "read", done, batch: this.#batchNumber }), query, consistency);
     this.#schedule();
@@ -228,7 +220,7 @@ export class ClientConnection {
    * returns.
    */
   watch(options: WatchOptions, events: WatchEvents): () => void {
-    const refusal = this.#refusal(options.waiter === undefined ? 1 : 2);
+    const refusal = this.#refusal();
     if (refusal !== null) return systemClock.schedule(0, () => events.ended(refusal));
     const id = this.#nextId();
     this.#watches.set(id, events);
@@ -299,10 +291,9 @@ export class ClientConnection {
     this.cut(reasonOf(error));
   }
 
-  #refusal(protocol = 1): SynodError | null {
+  #refusal(): SynodError | null {
     if (this.#stopping !== null) return this.#stopping;
     if (this.#closed || this.#retired) return new SynodError("SYNOD_ERR_UNREACHABLE", `${this.url}: ${this.#reason}.`);
-    if (protocol > this.protocol) return new SynodError("SYNOD_ERR_UPDATING");
     if (this.#pending.size < MAX_OUTSTANDING) return null;
     return limitError("linkRequests");
   }

@@ -51,7 +51,7 @@ interface Attempt {
 }
 
 /** Why the client wants to leave a member that it is still connected to, from the mildest to the gravest. */
-const CAUSES = ["isOld", "isNotReady", "refuses", "stops"] as const;
+const CAUSES = ["isNotReady", "refuses", "stops"] as const;
 type Cause = (typeof CAUSES)[number];
 
 /**
@@ -126,7 +126,7 @@ export class Connector {
     if (connection !== this.current || this.#closed) return;
     if (CAUSES.indexOf(cause) >= CAUSES.indexOf(this.#cause ?? cause)) this.#cause = cause;
     // Refusals can come by the thousand, so they wait for the last search and for the back-off.
-    const isRefusal = cause === "refuses" || cause === "isOld";
+    const isRefusal = cause === "refuses";
     if (isRefusal && this.#triesLeft > 0) return;
     this.#triesLeft = this.#cause === "stops" ? Infinity : Math.max(1, this.#urls.length - 1);
     if (this.#urls[this.#next % this.#urls.length] === connection.url) this.#next += 1;
@@ -206,10 +206,9 @@ export class Connector {
    * Whether the member behind a new connection is better than the present one. One that is not ready may still serve,
    * as a learner does. So it beats one that refuses, unless it may be the same member.
    */
-  #isBetter({ url, greeting, protocol }: ClientConnection): boolean {
+  #isBetter({ url, greeting }: ClientConnection): boolean {
     const { current } = this;
-    if (current === null || this.#cause === "stops") return true;
-    if (greeting.isReady) return this.#cause !== "isOld" || protocol > current.protocol;
+    if (current === null || this.#cause === "stops" || greeting.isReady) return true;
     return this.#cause === "refuses" && url !== current.url;
   }
 

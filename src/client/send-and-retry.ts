@@ -326,10 +326,7 @@ export class Calls {
         this.#unconnected.add(subscription);
         this.#pump();
       },
-      endedBy: (connection, error) =>
-        error.code === "SYNOD_ERR_UPDATING"
-          ? this.#connector.leave(connection, "isOld")
-          : this.#memberFailed(connection, error),
+      endedBy: (connection, error) => this.#memberFailed(connection, error),
     };
   }
 
@@ -500,8 +497,7 @@ export class Calls {
  * An operation that may have been executed is repeated only if it cannot be executed twice, whatever its error code
  * allows. `SYNOD_ERR_FENCED` is final for one member, but another member may serve the request.
  */
-function mayRepeat({ isRepeatable, work }: Operation, { code, kind }: SynodError): boolean {
-  if (code === "SYNOD_ERR_UPDATING" && work.op === "read") return false;
+function mayRepeat({ isRepeatable }: Operation, { code, kind }: SynodError): boolean {
   if (kind.outcomeUnknown && !isRepeatable) return false;
   return kind.retryable || code === "SYNOD_ERR_OUTCOME_UNKNOWN" || code === "SYNOD_ERR_FENCED";
 }

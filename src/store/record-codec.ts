@@ -1,5 +1,5 @@
 import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
-import { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { decodeAuthor } from "./owners/author.ts";
 import {
   type KeyRecord,
@@ -135,12 +135,9 @@ export function readItems(reader: ByteReader): RangeItem[] {
   });
 }
 
-/** A writer that leaves out stamps, for a client whose version of the protocol does not know them. */
-export class WriterWithoutStamps extends ByteWriter {}
-
-/** Whether there is a stamp to send with this writer. */
-export function sendsStamp(writer: ByteWriter, stamp: Stamp | undefined): stamp is Stamp {
-  return stamp?.timeMs !== undefined && !(writer instanceof WriterWithoutStamps);
+/** Whether a write has a stamp to send. Writes at state version 1 have none. */
+export function isStamped(stamp: Stamp | undefined): stamp is Stamp {
+  return stamp?.timeMs !== undefined;
 }
 
 export function writeStamp(writer: ByteWriter, { timeMs = 0, author = "" }: Stamp): void {
@@ -157,7 +154,7 @@ export function readAuthor(reader: ByteReader): string | undefined {
 }
 
 export function writeRecord(writer: ByteWriter, record: KeyRecord): void {
-  const stamp = sendsStamp(writer, record) ? HAS_STAMP : 0;
+  const stamp = isStamped(record) ? HAS_STAMP : 0;
   writer.u53(record.createRevision).u53(record.modRevision).u53(record.version);
   if (record.lease === NO_LEASE) writer.u8(stamp);
   else writer.u8(stamp | HAS_LEASE).i64(record.lease);

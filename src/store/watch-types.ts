@@ -89,7 +89,7 @@ export interface Waiter {
 export interface WatchRequest extends Omit<WatchQuery, "from"> {
   readonly from: HistoryPosition | null;
   readonly waiter?: Waiter;
-  /** Asks to leave out large values that a read at a past revision can return. Members of 0.1.0 send them anyway. */
+  /** Asks to leave out large values that a read at a past revision can return. */
   readonly omitsValues?: true;
 }
 

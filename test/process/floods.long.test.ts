@@ -4,10 +4,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { FrameType, PREFACE } from "../harness/http2-frames.ts";
 import { FILES, SecureCluster } from "../security/access/secure-cluster.ts";
 import { frame, repeat, request } from "../net/grpc/raw-client.ts";
+import { PROTOCOL_LINE } from "../support/client-socket.ts";
 
 const MEMORY_MIB = 320;
 const HOST = "HTTP/1.1\r\nHost: localhost\r\n";
-const UPGRADE = `${HOST}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
+const UPGRADE = `${HOST}${PROTOCOL_LINE}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
 const HALF_HELLO = "\x16\x03\x01\x02\x00\x01\x00\x01\x7c\x03\x03";
 const PINGS = "\x89\x80\0\0\0\0".repeat(100_000);
 const TINY_CHUNKS = `${HOST}Transfer-Encoding: chunked\r\n\r\n${"1\r\n \r\n".repeat(100_000)}`;

@@ -1,12 +1,12 @@
 import { connect, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import WebSocket from "ws";
 import { writeReadRequest } from "../../src/api/client-protocol.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { getQuery } from "../../src/store/queries.ts";
 import { withCluster } from "../harness/process/cluster.ts";
 import { put } from "../harness/process/http.ts";
 import { peakMib } from "../harness/program.ts";
+import { clientSocket } from "../support/client-socket.ts";
 
 const MEMORY_MIB = 256;
 const LARGE = 1_500_000;
@@ -21,7 +21,7 @@ function sendOnly(url: string, text: string | Buffer): Socket {
 
 /** Asks 200 times for a large value and reads nothing. */
 function askWithoutReading(url: string): void {
-  const socket = new WebSocket(`${url.replace("http", "ws")}/v1/client`);
+  const socket = clientSocket(url);
   onTestFinished(() => socket.terminate());
   socket.on("error", () => {});
   socket.on("open", () => {

@@ -1,10 +1,10 @@
 // Never edit the fixtures of a released version to make this pass: its members and clients send and expect these bytes.
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { messagesFile, versionsWithFixtures } from "../../tools/release/fixtures.ts";
+import { messagesFile, neighbouringVersions } from "../../tools/release/fixtures.ts";
 import { encodeSamples, SAMPLES } from "../fixtures/messages/all.ts";
 
-const RELEASES = versionsWithFixtures().map((version) => ({
+const RELEASES = neighbouringVersions().map((version) => ({
   version,
   saved: JSON.parse(readFileSync(messagesFile(version), "utf8")) as Record<string, string>,
 }));

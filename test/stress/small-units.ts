@@ -1,6 +1,7 @@
 import { CLIENT_PATH } from "../../src/api/client-protocol.ts";
 import { PEER_PATH } from "../../src/engine/transport/address.ts";
 import { Flag, FrameType, PREFACE } from "../harness/http2-frames.ts";
+import { PROTOCOL_LINE } from "../support/client-socket.ts";
 
 /** A connection sends `opening`, and then `unit` without end. Each character is a byte. */
 export interface Units {
@@ -20,7 +21,7 @@ export interface Units {
 const HEAD = "HTTP/1.1\r\nHost: localhost\r\n";
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
 const upgrade = (path: string): string =>
-  `GET ${path} ${HEAD}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
+  `GET ${path} ${HEAD}${PROTOCOL_LINE}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
 const [CLIENT, PEER] = [upgrade(CLIENT_PATH), upgrade(PEER_PATH)];
 
 const bytes = String.fromCharCode;

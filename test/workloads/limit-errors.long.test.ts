@@ -2,7 +2,6 @@ import { once } from "node:events";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import WebSocket from "ws";
 import { limitError } from "../../src/base/limit-errors.ts";
 import { type ClientOptions, SynodClient } from "../../src/index.ts";
 import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
@@ -11,6 +10,7 @@ import { MAIN } from "../harness/paths.ts";
 import { Program } from "../harness/program.ts";
 import { ROOT } from "../../tools/programs.ts";
 import { errorOf, startApi } from "../server/http/fixture.ts";
+import { clientSocket } from "../support/client-socket.ts";
 
 const TIMEOUT_MS = 4_000;
 
@@ -59,7 +59,7 @@ const PATHS: Record<string, (url: string) => Promise<unknown>> = {
 async function fullOfClients(options: Partial<ApiOptions>): Promise<string> {
   const { url, endpoint } = await startApi(options);
   for (;;) {
-    const socket = new WebSocket(`ws://${endpoint}/v1/client`);
+    const socket = clientSocket(endpoint);
     onTestFinished(() => socket.terminate());
     if ((await once(socket, "open").catch(() => null)) === null) return url;
   }

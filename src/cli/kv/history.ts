@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
 import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
-import { unlessUpdating } from "../../api/refusal.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { count } from "../../base/text/printable.ts";
 import type { ArchivedWrites, WritesRequest } from "../../kv/revert/archived-writes.ts";
@@ -31,17 +30,15 @@ export async function history(prefix: string, flags: HistoryFlags, command: Comm
   const selection = { range: rangeOf(prefix), limit, sinceMs };
   await using client = connectRaw(flags.endpoint);
   const query = { type: "history", ...selection.range, timeMs: Math.max(0, sinceMs - 1) } as const;
-  const survey = await client.read(query, {}).catch(unlessUpdating);
+  const survey = await client.read(query, {});
   const cluster = await clusterOf(client);
   const request = { cluster: flags.cluster ?? cluster, prefix, limit, sinceMs, before: Number.MAX_SAFE_INTEGER };
   if (!request.cluster.startsWith(cluster)) return showOtherCluster(request, flags);
-  const start = survey?.lastEarlier ? survey.firstLater : (survey?.oldest ?? 1);
+  const start = survey.lastEarlier > 0 ? survey.firstLater : survey.oldest;
   const live = await withProgress("reading the history", (report) => recentChanges(client, selection, start, report));
-  const oldest = live.first > start ? live.first : (survey?.oldest ?? 1);
-  const isWhole = oldest === 1 || (Boolean(survey?.lastEarlier) && live.first === start);
-  const archived = isWhole
-    ? null
-    : await fromArchive({ ...request, before: oldest }, survey === null ? { archive: flags.archive } : flags);
+  const oldest = live.first > start ? live.first : survey.oldest;
+  const isWhole = oldest === 1 || (survey.lastEarlier > 0 && live.first === start);
+  const archived = isWhole ? null : await fromArchive({ ...request, before: oldest }, flags);
   const shown = selectWrites([...(archived?.shown ?? []), ...live.shown], limit);
   const total = live.total + (archived?.total ?? 0);
   const room = isWhole ? 0 : Math.min(limit - total, MAX_RANGE_LIMIT);
@@ -49,14 +46,14 @@ export async function history(prefix: string, flags: HistoryFlags, command: Comm
   const { shown: older = [] } = room > 0 ? await survivingWrites(client, { ...selection, limit: room }, reach) : {};
   await writeOutput([...texts(shown), ...(older.length > 0 ? [SURVIVORS] : []), ...texts(older)].join("\n"));
 
-  const firstMs = live.first === start ? survey?.firstMs : undefined;
+  const firstMs = live.first === start ? survey.firstMs : undefined;
   const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", cluster);
   const notes = [
     `Found ${count(total, "write")} to these keys in the history. ${reachOf({ oldest, firstMs })}`,
     archived && `Of the revisions before it, the archive gave ${spansOf(archived)}.`,
     !isWhole && !archived && "Older writes are compacted. To see them, add --archive, or --since with --kubernetes.",
-    survey && survey.firstLater < survey.lastEarlier && "A leader's clock went back, so some times are before --since.",
-    sinceMs > 0 && !survey?.lastEarlier && "A write whose time is unknown may be older than --since.",
+    survey.firstLater < survey.lastEarlier && "A leader's clock went back, so some times are before --since.",
+    sinceMs > 0 && survey.lastEarlier === 0 && "A write whose time is unknown may be older than --since.",
     total > shown.length && "These are the latest and the largest. For more, raise --limit.",
     total > 0 && `To undo a write and all later ones, give its revision minus 1 as BEFORE: ${revert}`,
     total > 0 && oldest > 1 && `A BEFORE below ${oldest} needs an archive.`,

@@ -1,6 +1,5 @@
 import { leaseToText } from "../../store/leases/lease-text.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { unlessUpdating } from "../../api/refusal.ts";
 import type { History, Version, Versions } from "../answers.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { NO_LEASE } from "../../store/records.ts";
@@ -27,8 +26,8 @@ async function versionsFrom(reader: Reader, key: Uint8Array, revision: number, l
     while (versions.length < limit) {
       const page = await reader.range(oneKey(key), { limit: 1, only: "keys", revision });
       if (page.items[0] === undefined) {
-        const found = await reader.read<"deletion">({ type: "deletion", key, revision }).catch(unlessUpdating);
-        return { versions, end: "created", deletion: found?.deletion ?? undefined };
+        const found = await reader.read<"deletion">({ type: "deletion", key, revision });
+        return { versions, end: "created", deletion: found.deletion ?? undefined };
       }
       const { modRevision, version, timeMs, author } = page.items[0];
       const lease = page.items[0].lease === NO_LEASE ? null : leaseToText(page.items[0].lease);

@@ -248,8 +248,8 @@ export interface OwnPermissions {
   readonly principal: string | null;
   readonly read: readonly string[];
   readonly write: readonly string[];
-  /** The client's quotas, or all quotas if it may read all keys. Members of 0.1.0 leave this out. */
-  readonly quotas?: readonly Quota[];
+  /** The client's quotas, or all quotas if it may read all keys. */
+  readonly quotas: readonly Quota[];
 }
 
 /** An access rule with `maxBytes`. */

@@ -197,8 +197,7 @@ export class Connection {
   }
 
   /**
-   * Proves our cluster keys on the open link (see `LinkProof.renewals`). The proofs travel in pings, because a release
-   * that does not know them just echoes the ping.
+   * Proves our cluster keys on the open link (see `LinkProof.renewals`). The proofs travel in pings.
    */
   #sendRenewals(): void {
     for (const renewal of this.#proof?.renewals() ?? []) this.#ws.ping(renewal);

@@ -77,7 +77,7 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
         saveKeys(path, keysInCluster(client, range, past, report)),
       );
     } catch (error) {
-      if (!hasCode(error, "SYNOD_ERR_COMPACTED", "SYNOD_ERR_UPDATING")) throw error;
+      if (!hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
       const gone = revision === undefined ? error.message : `The cluster's history no longer has revision ${revision}.`;
       if (existsSync(path)) return narrator.say(`${gone} An earlier run has copied its keys.`);
       if (inJob === undefined)

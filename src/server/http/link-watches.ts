@@ -1,5 +1,5 @@
 import { busyAtLimit } from "../../base/limit-errors.ts";
-import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
@@ -12,7 +12,6 @@ import type { Service } from "../../api/service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
 export interface WatchOutput {
-  readonly Writer: typeof ByteWriter;
   /** Whether the send buffer is full. The link calls `resume` once it has drained. */
   isFull(): boolean;
   begun(id: number, from: HistoryPosition): void;
@@ -111,7 +110,7 @@ export class LinkWatches {
       this.#paused.add(id);
       return false;
     }
-    const changes = encode(batch, withPrevious, this.#output.Writer);
+    const changes = encode(batch, withPrevious);
     if (this.#changes !== changes) this.flush();
     this.#changes = changes;
     this.#ids.push(id);
@@ -127,13 +126,13 @@ export class LinkWatches {
   }
 }
 
-const encodings = new Map<typeof ByteWriter, Record<"full" | "short", WeakMap<ChangeBatch, Uint8Array>>>();
+const encodings = { full: new WeakMap<ChangeBatch, Uint8Array>(), short: new WeakMap<ChangeBatch, Uint8Array>() };
 
-/** Encodes each batch once for all connections that get the same bytes. */
-function encode(batch: ChangeBatch, withPrevious: boolean, Writer: typeof ByteWriter): Uint8Array {
-  const forms = encodings.getOrInsertComputed(Writer, () => ({ full: new WeakMap(), short: new WeakMap() }));
-  return (withPrevious ? forms.full : forms.short).getOrInsertComputed(batch, () => {
-    const writer = new Writer();
+/** Encodes each batch once for all connections. */
+function encode(batch: ChangeBatch, withPrevious: boolean): Uint8Array {
+  const known = withPrevious ? encodings.full : encodings.short;
+  return known.getOrInsertComputed(batch, () => {
+    const writer = new ByteWriter();
     writeChanges(writer, batch, withPrevious);
     return writer.take();
   });

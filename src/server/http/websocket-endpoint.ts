@@ -2,8 +2,6 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
 import { MAX_MESSAGE_BYTES, PROTOCOL_HEADER } from "../../api/client-protocol.ts";
-import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { WriterWithoutStamps } from "../../store/record-codec.ts";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
@@ -57,7 +55,7 @@ export class WebSocketEndpoint implements LinkHost {
   /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, client: AdmittedClient): void {
     if (this.#leaving) return refuseSocket(socket, new SynodError("SYNOD_ERR_STOPPING"));
-    const refusal = refuseCluster(request, client.service.identity().cluster);
+    const refusal = refuseProtocol(request) ?? refuseCluster(request, client.service.identity().cluster);
     if (refusal !== null) return refuseSocket(socket, refusal, handshakeHeaders(client.service));
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const link = new ClientLink(
@@ -66,7 +64,6 @@ export class WebSocketEndpoint implements LinkHost {
         this,
         client.service,
         taskQueueOf(request.socket),
-        PROTOCOL_HEADER in request.headers ? ByteWriter : WriterWithoutStamps,
       );
       // Count incoming bytes before the WebSocket library sees them, because it may deliver their message at once.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
@@ -130,4 +127,11 @@ export class WebSocketEndpoint implements LinkHost {
   #probeAll(): void {
     for (const link of this.#links) link.probe();
   }
+}
+
+/** The error for a client of protocol version 1, which would misread the times and authors in replies, or else null. */
+function refuseProtocol({ headers }: IncomingMessage): SynodError | null {
+  if (PROTOCOL_HEADER in headers) return null;
+  const message = `This client is too old for the cluster, or a proxy has dropped its header ${PROTOCOL_HEADER}. Update the client, or let the proxy pass that header.`;
+  return new SynodError("SYNOD_ERR_NO_UPGRADE", message);
 }

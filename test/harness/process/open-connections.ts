@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { type Agent, request } from "node:http";
 import { connect, type Socket } from "node:net";
-import { WebSocket } from "ws";
-import { CLIENT_PATH } from "../../../src/api/client-protocol.ts";
+import { clientSocket } from "../../support/client-socket.ts";
 
 /** An open connection; `closed` resolves when either side has closed it. */
 interface Open {
@@ -38,7 +37,7 @@ async function openEvents(url: string): Promise<Open> {
 }
 
 async function openWebSocket(url: string): Promise<Open> {
-  const socket = new WebSocket(`${url.replace("http", "ws")}${CLIENT_PATH}`);
+  const socket = clientSocket(url);
   const closed = new Promise((resolve) => socket.on("error", () => {}).once("close", resolve));
   await once(socket, "open");
   return { closed };

@@ -24,6 +24,7 @@ import { root, server } from "../../support/chain.ts";
 import { frame, request, requestBlock } from "../grpc/raw-client.ts";
 import { message } from "../grpc/test-server.ts";
 import { type Opening, openIntact, openRoughly } from "./rough-client.ts";
+import { PROTOCOL_LINE } from "../../support/client-socket.ts";
 
 const CONNECTIONS = Number(process.env["SYNOD_OPENINGS"] ?? 50);
 const AT_ONCE = 10;
@@ -42,7 +43,7 @@ const http = (line: string, body = "", headers = `content-length: ${body.length}
 
 /** The handshake, and one binary message with a mask of zeros. */
 function webSocket(path: string, first: Uint8Array): Buffer {
-  const upgrade = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13";
+  const upgrade = `${PROTOCOL_LINE}connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13`;
   const { length } = first;
   const size = length < 126 ? [0x80 + length] : [0x80 + 126, length >> 8, length & 0xff];
   const handshake = http(`GET ${path}`, "", `${upgrade}\r\nsec-websocket-key: ${"A".repeat(22)}==`);

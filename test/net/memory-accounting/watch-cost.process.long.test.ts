@@ -1,8 +1,7 @@
 import { on, once } from "node:events";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import WebSocket from "ws";
-import { CLIENT_PATH, writeWatchRequest } from "../../../src/api/client-protocol.ts";
+import { writeWatchRequest } from "../../../src/api/client-protocol.ts";
 import { readReply } from "../../../src/api/replies.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
@@ -14,6 +13,7 @@ import { untilHealthy } from "../../etcd/until-healthy.ts";
 import { metric } from "../../harness/process/http.ts";
 import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
+import { clientSocket } from "../../support/client-socket.ts";
 
 const WATCHES = 3_000;
 const AT_ONCE = 100;
@@ -37,7 +37,7 @@ function overGrpc(client: GrpcClient): OpenWatches {
 }
 
 async function overWebSocket(url: string): Promise<OpenWatches> {
-  const socket = new WebSocket(url + CLIENT_PATH);
+  const socket = clientSocket(url);
   onTestFinished(() => socket.terminate());
   await once(socket, "open");
   let [sent, begun] = [0, 0];

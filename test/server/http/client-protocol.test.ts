@@ -17,6 +17,7 @@ import { connectionsTo, eventually, startApi } from "./fixture.ts";
 import { keysWithPrefix } from "../../../src/store/key-range.ts";
 import { getQuery } from "../../../src/store/queries.ts";
 import { TIME_BALLOT } from "../../store/helpers.ts";
+import { clientSocket } from "../../support/client-socket.ts";
 
 const text = new TextEncoder();
 
@@ -27,7 +28,7 @@ class RawClient {
   #closed: Promise<unknown[]>;
 
   constructor(endpoint: string) {
-    this.socket = new WebSocket(`ws://${endpoint}/v1/client`, { perMessageDeflate: false });
+    this.socket = clientSocket(endpoint, { perMessageDeflate: false });
     this.socket.on("message", (data: Buffer) => {
       this.messages += 1;
       const reader = new ByteReader(new Uint8Array(data));
@@ -226,7 +227,7 @@ describe("a client connection", () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     onTestFinished(() => void vi.useRealTimers());
     const { endpoint, port } = await startApi({ clientProbeMs: 20 });
-    const silent = new WebSocket(`ws://${endpoint}/v1/client`, { autoPong: false });
+    const silent = clientSocket(endpoint, { autoPong: false });
     silent.on("error", () => {});
     await once(silent, "open");
     const lively = await RawClient.open(endpoint);

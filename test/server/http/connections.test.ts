@@ -2,15 +2,16 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import WebSocket from "ws";
+import type WebSocket from "ws";
 import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { connectionsTo, errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
+import { clientSocket } from "../../support/client-socket.ts";
 
 /** Half of these connections are for clients with a request or a WebSocket. */
 const LIMIT = 8;
 
 async function openWebSocket(endpoint: string): Promise<WebSocket> {
-  const socket = new WebSocket(`ws://${endpoint}/v1/client`);
+  const socket = clientSocket(endpoint);
   socket.on("error", () => {});
   onTestFinished(() => socket.terminate());
   await once(socket, "open");

@@ -7,8 +7,9 @@ import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { key } from "../../security/cluster-key/keys.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 import { startKeyedApi } from "./key-gate.ts";
+import { PROTOCOL_LINE } from "../../support/client-socket.ts";
 
-const UPGRADE = "Connection: upgrade\r\nUpgrade: websocket\r\n";
+const UPGRADE = `Connection: upgrade\r\nUpgrade: websocket\r\n${PROTOCOL_LINE}`;
 
 async function urlOf(starting: Promise<ProbeServer>): Promise<string> {
   const server = await starting;

@@ -293,7 +293,7 @@ export function openGate(service: Service): AccessControl {
     require: () => {},
     load: () => [],
     openWatches: () => ({ clients: [], more: false }),
-    ownPermissions: () => ({ principal: null, read: [""], write: [""] }),
+    ownPermissions: () => ({ principal: null, read: [""], write: [""], quotas: [] }),
     onRevoked: () => () => {},
   };
   return {

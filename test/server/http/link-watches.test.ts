@@ -1,7 +1,7 @@
 import { Socket } from "node:net";
 import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
-import WebSocket from "ws";
+import type WebSocket from "ws";
 import { writeUnwatchRequest, writeWatchRequest } from "../../../src/api/client-protocol.ts";
 import { readReply, type Reply } from "../../../src/api/replies.ts";
 import type { WatchOptions } from "../../../src/api/watch-messages.ts";
@@ -14,6 +14,7 @@ import { LinkWatches } from "../../../src/server/http/link-watches.ts";
 import type { WatchReader } from "../../../src/store/watch-types.ts";
 import { FakeService } from "./fake-service.ts";
 import { eventually, startApi } from "./fixture.ts";
+import { clientSocket } from "../../support/client-socket.ts";
 
 const EVERYTHING: WatchOptions = { ...ALL_KEYS, from: null, previous: false };
 
@@ -22,7 +23,7 @@ class RawClient {
   readonly replies: Reply[] = [];
 
   constructor(endpoint: string) {
-    this.socket = new WebSocket(`ws://${endpoint}/v1/client`, { perMessageDeflate: false });
+    this.socket = clientSocket(endpoint, { perMessageDeflate: false });
     this.socket.on("message", (data: Buffer) => {
       const reader = new ByteReader(new Uint8Array(data));
       while (reader.remaining > 0) this.replies.push(readReply(reader));
@@ -141,7 +142,6 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
     new MemoryAccounting(2 ** 30).of(new Socket()),
     service,
     {
-      Writer: ByteWriter,
       isFull: () => false,
       begun: () => {},
       changes: (ids) => sent.push(ids),

@@ -1,8 +1,5 @@
-import { expect, it, vi } from "vitest";
-import { ClientConnection } from "../../../src/client/connection.ts";
+import { expect, it } from "vitest";
 import { RawClient } from "../../../src/client/raw-client.ts";
-import { readLocks } from "../../../src/console/server/locks.ts";
-import { Reader } from "../../../src/console/server/reader.ts";
 import { partName } from "../../../src/store/locks/recipe-names.ts";
 import { start, type Started } from "../../client/start.ts";
 
@@ -67,16 +64,6 @@ it("a cursor keeps the prefix and the revision, and continues a long queue", asy
   expect(await codeOf(`cursor=9${cursor}`)).toBe("SYNOD_ERR_FUTURE_REVISION");
   await site.client.compact(revision + 1);
   expect(await codeOf(`cursor=${cursor}`)).toBe("SYNOD_ERR_COMPACTED");
-});
-
-it("the console's list fails at once at a member of 0.1.0, which would close the connection", async () => {
-  const { endpoint, service } = await start();
-  using protocol = vi.spyOn(ClientConnection.prototype, "protocol", "get");
-  protocol.mockReturnValue(1);
-  const [raw, reads] = [new RawClient({ endpoints: [endpoint] }), vi.spyOn(service, "read")];
-  await expect(readLocks(new Reader(raw, [""]), "")).rejects.toMatchObject({ code: "SYNOD_ERR_UPDATING" });
-  expect(reads).not.toHaveBeenCalled();
-  await raw.calls.close();
 });
 
 it("a page of the client protocol cannot start outside the prefix that was authorized", async () => {

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import WebSocket from "ws";
 import type { ErrorBody } from "../../../src/base/errors/synod-error.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { errorOf, rawExchange, rawSocket, startApi } from "./fixture.ts";
+import { clientSocket, PROTOCOL_LINE } from "../../support/client-socket.ts";
 
 function handshake(path: string, extra = ""): string {
   return (
@@ -153,11 +153,16 @@ describe("an upgrade", () => {
 
   it("with an invalid handshake gets an answer with an error code", async () => {
     const { port } = await startApi();
-    const bad =
-      "GET /v1/client HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\r\n";
+    const bad = `GET /v1/client HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n${PROTOCOL_LINE}\r\n`;
     const answer = await rawExchange(port, bad);
     expect(answer).toMatch(/^HTTP\/1\.1 400 /);
     expect(bodyOf(answer).code).toBe("SYNOD_ERR_BAD_REQUEST");
+  });
+
+  it("is refused if the client names no version of the protocol, because it would misread the replies", async () => {
+    const { port } = await startApi();
+    const answer = await rawExchange(port, handshake("/v1/client"));
+    expect(bodyOf(answer)).toMatchObject({ code: "SYNOD_ERR_NO_UPGRADE", message: expect.stringContaining("too old") });
   });
 });
 
@@ -168,9 +173,9 @@ describe("closing", () => {
     const half = await rawSocket(port);
     half.write("PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nabc");
     const events = await fetch(`${url}/v1/events`);
-    const client = new WebSocket(`ws://${endpoint}/v1/client`);
+    const client = clientSocket(endpoint);
     await once(client, "open");
-    const deaf = new WebSocket(`ws://${endpoint}/v1/client`);
+    const deaf = clientSocket(endpoint);
     await once(deaf, "open");
     deaf.pause();
     const clientClosed = once(client, "close");
@@ -194,7 +199,7 @@ describe("closing", () => {
       const closeGraceMs = 60_000;
       const { api, url, endpoint } = await startApi({ closeGraceMs });
       const body = (await fetch(url + path)).text();
-      const client = new WebSocket(`ws://${endpoint}/v1/client`);
+      const client = clientSocket(endpoint);
       await once(client, "open");
       const begunMs = performance.now();
       await Promise.all([api.close(), body]);

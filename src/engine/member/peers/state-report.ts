@@ -33,8 +33,7 @@ export function writeStateReport(writer: ByteWriter, report: StateReport): ByteW
   writeCheckpoint(writer, report);
   writeCheckpoint(writer, report.confirmed);
   writer.u8(STANDINGS.indexOf(report.standing)).u8(Number(report.asks));
-  // Append a byte only if the state is an unconfirmed copy of a peer's snapshot. A peer with release 0.1.0 drops such a
-  // report, so it does not count the copy toward a majority either.
+  // The last byte is optional. It is present only if the state is an unconfirmed copy of a peer's snapshot.
   return report.isCopy ? writer.u8(1) : writer;
 }
 

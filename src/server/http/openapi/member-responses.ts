@@ -158,15 +158,12 @@ const load = shape<ClientLoad>({
 });
 
 export const usage = shape({ member: text, clients: listOf(load) });
-export const permissions = shape<OwnPermissions>(
-  {
-    principal: orNull(text),
-    read: listOf(text),
-    write: listOf(text),
-    quotas: listOf(shape({ client: text, prefix: text, maxBytes: integer })),
-  },
-  ["quotas"],
-);
+export const permissions = shape<OwnPermissions>({
+  principal: orNull(text),
+  read: listOf(text),
+  write: listOf(text),
+  quotas: listOf(shape({ client: text, prefix: text, maxBytes: integer })),
+});
 const clientWatches = shape<ClientWatches>({
   client: text,
   count: integer,

@@ -140,7 +140,7 @@ it.for(["each after a comparison", "before any comparison"])(
   },
 );
 
-it("only the report of a copy differs from that of release 0.1.0, by a last byte", () => {
+it("the report of a copy differs from other reports only by a last byte", () => {
   const { encode, decode } = peerCodec(RIGHT);
   const at = { slot: slot(1), checksum: 2 };
   const report = { type: "state", ...at, confirmed: at, standing: "sound", asks: false } as const;
