@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-/** What a command needs from its process and its platform. It is known before the command's code is loaded. */
+/** A command's demands on its process and its platform. They are known before the command's code is loaded. */
 export interface Traits {
   /** It runs a member, so Node.js restarts with the heap of the member's memory plan. */
   readonly isMember?: true;

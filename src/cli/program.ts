@@ -4,7 +4,7 @@ import { subcommandIn } from "./early-endpoint.ts";
 import { rootCommand } from "./root-command.ts";
 import { requireCommandPlatform } from "./windows.ts";
 
-/** What a command line needs before it can be parsed in full. */
+/** The commands and traits that a command line needs before it can be parsed in full. */
 export interface Choice {
   /** The commands to load. The help and the suggestions for an unknown name need them all. */
   readonly rows: readonly CommandRow[];

@@ -10,7 +10,7 @@ export interface Applied {
   readonly seen?: string;
 }
 
-/** What a member has done about root's password since its process began. */
+/** A member's progress with root's password since its process began. */
 export interface Progress {
   /** Whether root has the configured password, or a newer one. */
   readonly isInForce: boolean;
