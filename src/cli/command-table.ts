@@ -10,7 +10,7 @@ export interface Traits {
   readonly collectsGarbage?: true;
   /** It replays a member's WAL, so Node.js restarts with a young generation no larger than a member's. */
   readonly limitsYoungGeneration?: true;
-  /** It may open an S3 bucket, so the process gets the environment that the SDK needs. */
+  /** An argument or an option may name an S3 bucket. The process then gets the environment that the SDK needs. */
   readonly usesBuckets?: true;
   /** It is interactive, so it stops with its terminal even under `nohup`. */
   readonly stopsWithTerminal?: true;

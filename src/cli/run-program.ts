@@ -1,4 +1,5 @@
 import http from "node:http";
+import type { Command } from "commander";
 import { ignoreHangupUnderNohup } from "../base/system/nohup.ts";
 import { endOnSignalsAsProcess1 } from "./child-command/signals.ts";
 import type { Traits } from "./command-table.ts";
@@ -24,13 +25,24 @@ export async function runProgram(): Promise<void> {
   const finished = new AbortController();
   try {
     requireReadableArguments(process.argv);
-    if (traits.usesBuckets) (await import("../backup/files/bucket-settings.ts")).disableNeedlessMetadata();
-    await (await loadProgram(choice))(finished.signal).parseAsync(process.argv);
+    const program = (await loadProgram(choice))(finished.signal);
+    if (traits.usesBuckets) program.hook("preAction", (_program, command) => prepareForBucket(command));
+    await program.parseAsync(process.argv);
   } catch (error) {
     process.exitCode = reportFailure(error);
   } finally {
     finished.abort();
   }
+}
+
+/**
+ * Sets the environment for the AWS SDK, but only if the command has been given a bucket. The plugin of a kubeconfig
+ * inherits the environment, and may need EC2's metadata service.
+ */
+async function prepareForBucket(command: Command): Promise<void> {
+  const places: unknown[] = [...command.args, ...Object.values(command.opts())];
+  if (places.some((place) => typeof place === "string" && place.startsWith("s3:")))
+    (await import("../backup/files/bucket-settings.ts")).disableNeedlessEc2Metadata();
 }
 
 /** Replaces the process with a Node.js that has the flags for these traits. Call it before anything is opened or read. */

@@ -20,9 +20,9 @@ export function hasOwnEndpoint(): boolean {
 
 /**
  * Keeps the SDK from asking EC2's metadata service for a region, if the store has its own endpoint and keys. The SDK
- * takes this setting only from the environment. So call this once, at the start of a process that may use a bucket.
+ * takes this setting only from the environment. So call this once, at the start of a command that uses a bucket.
  */
-export function disableNeedlessMetadata(): void {
+export function disableNeedlessEc2Metadata(): void {
   if (hasOwnEndpoint() && (process.env["AWS_ACCESS_KEY_ID"] || readCredentials()[0]))
     process.env["AWS_EC2_METADATA_DISABLED"] ??= "true";
 }

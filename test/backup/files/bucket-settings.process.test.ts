@@ -2,9 +2,10 @@ import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
-import { disableNeedlessMetadata } from "../../../src/backup/files/bucket-settings.ts";
+import { disableNeedlessEc2Metadata } from "../../../src/backup/files/bucket-settings.ts";
 import { MAIN } from "../../harness/paths.ts";
 import { Program } from "../../harness/program.ts";
+import { startApi } from "../../server/http/fixture.ts";
 import { serve } from "../../support/serve.ts";
 import { FakeBucket, refuse } from "./fake-bucket.ts";
 
@@ -37,7 +38,7 @@ describe("the region", () => {
     vi.stubEnv("AWS_ACCESS_KEY_ID", key);
     vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", await serve((_, response) => response.end("ap-south-1")));
     vi.stubEnv("AWS_EC2_METADATA_DISABLED", undefined);
-    disableNeedlessMetadata();
+    disableNeedlessEc2Metadata();
     await fake.open().list();
     expect(regionsOf(fake)).toEqual([region]);
   });
@@ -83,21 +84,39 @@ describe("EC2's metadata service", () => {
   });
 
   it.each([
-    ...["backup run", "backup job", "import", "recover", "kv history", "kv revert"].map((line) => [line, "true"]),
-    ...["lock", "elect", "register", "watch", "node"].map((line) => [line, "undefined"]),
+    ["backup run s3://backups/..", "true"],
+    ["backup restore s3://backups --data d --name a --address a:1", "true"],
+    ["import --from-etcd s3://backups/etcd.db --data d --name a --address a:1", "true"],
+    ["recover --data missing --archive s3://backups", "true"],
+    ["kv history a/ --archive s3://backups --endpoint MEMBER", "true"],
+    ["kv revert a/ --revision 1 --archive s3://backups --endpoint MEMBER", "true"],
+    ["backup list directory", "undefined"],
+    ["kv history a/ --endpoint MEMBER", "undefined"],
+    ["lock job --endpoint MEMBER -- echo s3://backups", "undefined"],
   ])("`synod %s` runs with AWS_EC2_METADATA_DISABLED=%s", async (line, value) => {
-    await onInstance();
-    const report = 'data:text/javascript,process.on("exit", () => console.log(process.env.AWS_EC2_METADATA_DISABLED))';
-    const program = new Program([process.execPath, "--import", report, MAIN, ...line.split(" "), "--help"]);
-    expect(await program.ended).toBe(0);
-    expect(program.output.trimEnd().split("\n").at(-1)).toBe(value);
+    const { fake } = await onInstance();
+    const words = line.replace("MEMBER", (await startApi()).url).split(" ");
+    const report =
+      'data:text/javascript,process.on("exit", () => console.log("is", process.env.AWS_EC2_METADATA_DISABLED))';
+    const program = new Program([process.execPath, "--import", report, MAIN, ...words], {}, fake.home);
+    await program.ended;
+    expect(program.output).toMatch(new RegExp(`^is ${value}$`, "m"));
+  });
+
+  it("is no reason for a command without a bucket to read the bucket's keys", async () => {
+    const { fake } = await onInstance();
+    mkdirSync(join(fake.home, "AWS_ACCESS_KEY_ID"));
+    const env = { AWS_ACCESS_KEY_ID: "", SYNOD_BUCKET_CREDENTIALS: fake.home };
+    const program = new Program([process.execPath, MAIN, "backup", "list", "missing"], env, fake.home);
+    await program.ended;
+    expect(program.output).toMatch(/^SYNOD_ERR_(?!INTERNAL)\w+: .*missing/);
   });
 
   it("is not needed with keys in SYNOD_BUCKET_CREDENTIALS, unless the user wants it", async () => {
     const { fake } = await onInstance();
     vi.stubEnv("AWS_ACCESS_KEY_ID", undefined);
     vi.stubEnv("SYNOD_BUCKET_CREDENTIALS", fake.home);
-    const setting = (): unknown => (disableNeedlessMetadata(), process.env["AWS_EC2_METADATA_DISABLED"]);
+    const setting = (): unknown => (disableNeedlessEc2Metadata(), process.env["AWS_EC2_METADATA_DISABLED"]);
     expect(setting()).toBeUndefined();
     writeFileSync(join(fake.home, "AWS_ACCESS_KEY_ID"), "tester");
     expect(setting()).toBe("true");
