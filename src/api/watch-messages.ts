@@ -1,6 +1,6 @@
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { isStamped, readRecord, readStamp, writeRecord, writeStamp } from "../store/record-codec.ts";
+import { hasTime, readRecord, readStamp, writeRecord, writeStamp } from "../store/record-codec.ts";
 import type { Change } from "../store/records.ts";
 import type { ChangeBatch, HistoryPosition, WatchRequest } from "../store/watch-types.ts";
 
@@ -86,7 +86,7 @@ export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch,
   writer.u32(changes.length);
   for (const { key, revision, record, previous, deletion, omittedBytes } of changes) {
     const shown = withPrevious ? previous : null;
-    const hasStamp = isStamped(deletion);
+    const hasStamp = hasTime(deletion);
     const flags = (record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS) | (hasStamp ? HAS_STAMP : 0);
     writer.u8(omittedBytes ? flags | HAS_OMITTED : flags);
     writer.u53(revision).bytes(key);

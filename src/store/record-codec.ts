@@ -136,7 +136,7 @@ export function readItems(reader: ByteReader): RangeItem[] {
 }
 
 /** Whether a write has a stamp to send. Writes at state version 1 have none. */
-export function isStamped(stamp: Stamp | undefined): stamp is Stamp {
+export function hasTime(stamp: Stamp | undefined): stamp is Stamp {
   return stamp?.timeMs !== undefined;
 }
 
@@ -154,7 +154,7 @@ export function readAuthor(reader: ByteReader): string | undefined {
 }
 
 export function writeRecord(writer: ByteWriter, record: KeyRecord): void {
-  const stamp = isStamped(record) ? HAS_STAMP : 0;
+  const stamp = hasTime(record) ? HAS_STAMP : 0;
   writer.u53(record.createRevision).u53(record.modRevision).u53(record.version);
   if (record.lease === NO_LEASE) writer.u8(stamp);
   else writer.u8(stamp | HAS_LEASE).i64(record.lease);

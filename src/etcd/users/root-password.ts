@@ -113,10 +113,10 @@ export class RootPassword {
     let own = host.appliedPassword.value?.own;
     if (own === undefined || password !== this.#progress.applied || this.isPending) {
       const isOwn = own !== undefined && (await passwords.matches(password, own, this.#asker));
-      if ((await this.#plan(password, isOwn, false)) === "serve") return;
+      if ((await this.#plan(password, { isOwn, isCaughtUp: false })) === "serve") return;
       await this.#member.catchUp();
       const { revision } = this.#member.auth.users;
-      if ((await this.#plan(password, isOwn, true)) === "set") {
+      if ((await this.#plan(password, { isOwn, isCaughtUp: true })) === "set") {
         await this.#write(password, revision);
         if (!(await this.#matches(password))) return;
       }
@@ -128,7 +128,7 @@ export class RootPassword {
   }
 
   /** Collects the facts, and returns the next step. `isOwn` says whether this member has applied `password` before. */
-  async #plan(password: string, isOwn: boolean, isCaughtUp: boolean): Promise<Plan["step"]> {
+  async #plan(password: string, { isOwn, isCaughtUp }: { isOwn: boolean; isCaughtUp: boolean }): Promise<Plan["step"]> {
     const { auth, host } = this.#member;
     const known = { saved: host.appliedPassword.value, isEnabled: auth.users.enabled, rootHash: this.#rootHash };
     const matches = isOwn ? "own" : (await this.#matches(password)) ? "root" : "neither";

@@ -204,7 +204,7 @@ export class AuthorizedService implements Service {
 
   async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
     if (only === "keyspace") return this.#export(consistency);
-    // The route has logged an allowed request, so ask `require` only for the refusal.
+    // `require` also writes to the audit log, where the route has put an allowed request already.
     if (!this.#client.permissions.backup) this.#client.require("backup", "take a backup");
     return this.#service.backup(only, consistency);
   }

@@ -50,9 +50,9 @@ export function fetchForPeers(
   isEmpty: () => boolean,
 ): Fetch {
   if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
-  const fetchOver = (mutual: boolean): Fetch =>
+  const fetchAs = (mutual: boolean): Fetch =>
     boundedFetch(fetchWith({ route: { ...routeOf(tls, unixPeers, mutual), lookup: names.forSocket } }));
-  const [toAny, toVerifying] = [fetchOver(false), fetchOver(true)];
+  const [toAny, toVerifying] = [fetchAs(false), fetchAs(true)];
   if (tls?.verifiesPeers !== true) return toAny;
   return (url, init) =>
     toVerifying(url, init).catch(async (error: unknown) => {
