@@ -31,7 +31,7 @@ async function install(program: string, tool: Exclude<Tool, { from: "apt" }>, di
   const inBin = join(directory, "bin", program);
   switch (tool.from) {
     case "go":
-      await compile(`${name}@${version}`, tool.tags, inBin);
+      await compile(tool, inBin);
       return inBin;
     case "npm":
       await run("npm", ["install", "--prefix", directory, `${name}@${version}`]);
@@ -53,15 +53,15 @@ async function installWithConda(spec: string, directory: string): Promise<void> 
 }
 
 /** `go install` refuses modules with replace directives, so a temporary module depends on the package. */
-async function compile(spec: string, tags: string | undefined, output: string): Promise<void> {
+async function compile({ name, module, version, tags }: Extract<Tool, { from: "go" }>, output: string): Promise<void> {
   if (findTool("go") === null) throw new Error("It is compiled from source. Install Go 1.27 or newer first.");
   await inTemporaryDirectory(async (cwd) => {
     await run("go", ["mod", "init", "tools"], { cwd });
-    await run("go", ["get", spec], { cwd });
-    const flags = ["-trimpath", "-ldflags=-s -w", `-tags=${tags ?? ""}`];
+    await run("go", ["get", `${module ?? name}@${version}`], { cwd });
+    const flags = ["-mod=mod", "-trimpath", "-ldflags=-s -w", `-tags=${tags ?? ""}`];
     // Link statically, because the tests put Prometheus into an image that has no C library.
     const env = { ...process.env, CGO_ENABLED: "0" };
-    await run("go", ["build", ...flags, "-o", output, spec.replace(/@.*/, "")], { cwd, env });
+    await run("go", ["build", ...flags, "-o", output, name], { cwd, env });
   });
 }
 

@@ -7,7 +7,14 @@ export type Tool =
       /** The name of the program in its package, if another version has that name here. */
       readonly renames?: string;
     }
-  | { readonly from: "go"; readonly name: string; readonly version: string; readonly tags?: string }
+  | {
+      readonly from: "go";
+      readonly name: string;
+      readonly version: string;
+      readonly tags?: string;
+      /** The package's module. With it, Go downloads only the libraries that the tags leave in. */
+      readonly module?: string;
+    }
   | { readonly from: "npm"; readonly name: string; readonly version: string; readonly file: string }
   | { readonly from: "pypi"; readonly name: string; readonly version: string }
   | { readonly from: "apt"; readonly name: string };
@@ -16,7 +23,12 @@ const PLATFORM = `${process.platform}-${process.arch}`;
 // conda-forge has only etcd 3.4, and Prometheus 2 without promtool. So Go compiles them.
 const ETCD = { from: "go", version: "v3.7.5" } as const;
 /** The module version of Prometheus 3.17.1. The tags leave out the libraries of all cloud providers. */
-const PROMETHEUS = { from: "go", version: "v0.317.1", tags: "remove_all_sd,enable_kubernetes_sd" } as const;
+const PROMETHEUS = {
+  from: "go",
+  module: "github.com/prometheus/prometheus",
+  version: "v0.317.1",
+  tags: "remove_all_sd,enable_kubernetes_sd",
+} as const;
 
 /**
  * The programs that tests, benchmarks and releases need, each with its package. Go 1.27 and Maven 3.10 must be on PATH:
