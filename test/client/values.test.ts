@@ -3,11 +3,13 @@ import * as fc from "fast-check";
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { systemClock } from "../../src/base/system/system-clock.ts";
-import * as clock from "../../src/base/time/clock.ts";
+import { pause } from "../../src/base/time/clock.ts";
 import { keyBytes, keyText } from "../../src/client/values/key-text.ts";
 import { UpdatePacer } from "../../src/client/values/update-pacer.ts";
 import { type Client, type Schema, SynodError } from "../../src/index.ts";
 import { start } from "./start.ts";
+
+vi.mock("../../src/base/time/clock.ts", { spy: true });
 
 const keysOf = async (client: Client): Promise<string[]> =>
   (await client.range("", { only: "keys" })).items.map(({ key }) => key);
@@ -202,7 +204,7 @@ describe("an update", () => {
     const { client, connect } = await start();
     const other = connect();
     using _ = vi.spyOn(systemClock, "random").mockReturnValue(0);
-    using pauses = vi.spyOn(clock, "pause");
+    const pauses = vi.mocked(pause).mockClear();
     let attempts = 0;
     const losing = client.update("n", async () => ((attempts += 1) <= 7 && (await other.put("n", "other")), "first"));
     await Promise.all([losing, ...Array.from({ length: queued }, () => client.update("n", () => "second"))]);

@@ -129,8 +129,8 @@ it("only the files that no user writes are decoded in another way", () => {
       .some((line) => decodes.test(line) && !/\/proc\/|package\.json|IDENTITY_FILE|NAMESPACE_FILE/.test(line)),
   );
   expect(others.sort()).toEqual([
-    "src/kv/apply/directory-copy.ts",
     "src/base/system/source-traces.ts",
+    "src/kv/apply/directory-copy.ts",
     "src/local/json-file.ts",
     "src/net/resolver-files.ts",
     "src/server/metrics/cpu-throttling.ts",

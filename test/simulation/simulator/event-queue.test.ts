@@ -8,13 +8,13 @@ it("returns events by time, and in insertion order within one moment", async () 
       const queue = new EventQueue();
       const taken: [number, number][] = [];
       times.forEach((atMs, index) => queue.add(atMs, () => taken.push([atMs, index])));
-      while (queue.size > 0) {
-        expect(queue.nextMs).toBe(Math.min(...times.filter((_, index) => !taken.some(([, seen]) => seen === index))));
-        queue.take()();
-      }
       const expected = times
         .map((atMs, index): [number, number] => [atMs, index])
         .sort(([a, i], [b, j]) => a - b || i - j);
+      while (queue.size > 0) {
+        expect(queue.nextMs).toBe(expected[taken.length]?.[0]);
+        queue.take()();
+      }
       expect(taken).toEqual(expected);
       expect(queue.nextMs).toBe(Infinity);
     }),
