@@ -34,6 +34,11 @@ const long = (name: string, ...patterns: string[]): Suite => ({
   ],
 });
 
+/** For tests that tolerate a busy machine. Many of them wait for timers or processes, so two cores can serve three. */
+function crowded(name: string, ...patterns: string[]): Suite {
+  return { name, command: [...long(name, ...patterns).command, "--maxWorkers=3"] };
+}
+
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
 const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 
@@ -43,14 +48,26 @@ const CONFORMANCE_SLICE = "^Test(KV(Get|Delete)|TxnSucc|LeaseGrantRevoke|Watch)$
 /** The second tier, which `.ci/run` runs. It should take about half an hour on two cores. */
 export const CI_SUITES: readonly Suite[] = [
   QUICK,
-  long(
+  crowded(
     "units",
-    "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
-    "engine/member/{quota/*,health/member-health,slow-cluster}",
-    "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition,streaming}}",
-    "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
-    "{cli/keys,cli/targets,page/recording,etcd/peer-port/routes}",
+    "{base/input,budgets,client/coordination,store,store/owners,store/member/watches}/*",
+    "{backup/restore,controller/backup-jobs,controller/reconcile,engine/member/quota}/*",
+    "backup/{archiver/archiver,files/bucket-settings}.process",
+    "cli/{apply,export,history,keys,kv,lock,lost-answers,targets,secure.process,child-command/run-while-held.process}",
+    "client/{readiness-check,whole-results}",
+    "console/{crowded,reads}",
+    "controller/{controller,plan/lost-volumes,plan/member-states}",
+    "engine/member/{disk/repair,forks/copied-state,forks/state-hash-check,writes/log-time-announcer}",
+    "engine/{member/health/member-health,member/slow-cluster,storage/corruption,transport/transport}",
+    "{etcd/peer-port/routes,local/testing/cluster.process,net/listener/openings.process,paxos/random}",
+    "page/{missions,recording}",
+    "replica/{replica.process,simulate/mistakes,simulate/simulate,simulate/time}",
+    "security/access/{anonymous,authors,open-newcomer,secured-data}.process",
+    "simulation/simulator/{disk-corruption,full-disk-and-partition,lifetime,streaming,workload}",
+    "simulation/plants/patches",
+    "store/member/{locks/lock-queue,short-memory}",
   ),
+  long("releases", "releases/{upgrade,state-version,locks,partitions}"),
   // `npm test` already kills and pauses real members, and `month` below changes the membership under load.
   long(
     "faults",
