@@ -50,9 +50,10 @@ export const CI_SUITES: readonly Suite[] = [
   QUICK,
   crowded(
     "units",
-    "{base/input,budgets,client/coordination,store,store/owners,store/member/watches}/*",
+    "{base/input,client/coordination,store,store/owners,store/member/watches}/*",
     "{backup/restore,controller/backup-jobs,controller/reconcile,engine/member/quota}/*",
     "backup/{archiver/archiver,files/bucket-settings}.process",
+    "budgets/{budgets,downloads}",
     "cli/{apply,export,history,keys,kv,lock,lost-answers,targets,secure.process,child-command/run-while-held.process}",
     "client/{readiness-check,whole-results}",
     "console/{crowded,reads}",

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, it } from "vitest";
 import { holdLock } from "../../harness/hold-lock.ts";
 import { FILES, secret, SecureCluster } from "../../security/access/secure-cluster.ts";
 import type { SynodClient } from "../../../src/index.ts";
