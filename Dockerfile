@@ -43,8 +43,8 @@ WORKDIR /opt/synod
 COPY package.json package-lock.json ./
 # The bundle contains most dependencies, so this stage installs only the others.
 COPY tools/bundle/externals.ts /tmp/
-RUN node -p 'JSON.stringify(require("/tmp/externals.ts").shippedManifest(require("./package.json")), null, 2)' > /tmp/package.json \
-  && mv /tmp/package.json .
+RUN node -p 'JSON.stringify(require("/tmp/externals.ts").shippedManifest(require("./package.json")), null, 2)' > /tmp/shipped.json \
+  && mv /tmp/shipped.json package.json
 # No package of synod needs its install script. Two thirds of what is installed are types, source maps, tests and
 # documentation, so these are deleted. Licenses stay.
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \

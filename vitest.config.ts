@@ -35,7 +35,7 @@ const globalSetup = "test/support/build-first.ts";
 /** Many tests wait for sockets or processes, so two cores can serve three workers. */
 const quickWorkers = Math.max(3, availableParallelism());
 
-/** Tests that are slow, or need a tool or root. `npm test` leaves them to `npm run test:all`. */
+/** Tests that are slow, or need a tool or root. `npm test` leaves them to `.ci/run` and `npm run test:all`. */
 const long = ["test/**/*.long.test.ts"];
 
 /** Tests on a real Kubernetes: `npm run test:e2e`, see test/e2e/vitest.config.ts. */

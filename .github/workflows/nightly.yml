@@ -7,7 +7,7 @@ permissions:
   contents: read
 
 jobs:
-  # It also fills the cache of the tools, so that the suites do not all compile them.
+  # Lists the suites, and fills the cache of the tools, so that the suites do not each compile them.
   list:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -15,7 +15,7 @@ type Fail = (error: Error) => void;
 
 const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
 const MAX_REFUSAL_BYTES = 16 * 1024;
-const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, use synod-client and Bun 1.4 or newer";
+const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, use synod-client and Bun 1.5 or newer";
 
 /** The WebSocket URL of an endpoint. Throws `SYNOD_ERR_BAD_REQUEST`, whose message leaves out any password. */
 export function endpointUrl(endpoint: string): string {

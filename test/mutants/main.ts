@@ -69,7 +69,7 @@ const vitest = await createVitest(
     watch: false,
     include: ["test/**/*.test.ts"],
     // Another process would run the code without the mutant.
-    exclude: ["**/*.process.test.ts", ...LONG_TESTS_OUTSIDE_CI],
+    exclude: ["**/*.process{,.long}.test.ts", ...LONG_TESTS_OUTSIDE_CI],
     globalSetup: "test/support/build-first.ts",
     setupFiles: [join(ROOT, "test/harness/seed-fast-check.ts"), join(import.meta.dirname, "setup.ts")],
     execArgv: [...NODE_FLAGS],

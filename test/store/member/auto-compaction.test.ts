@@ -5,7 +5,7 @@ import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;
 
-/** A leader that keeps history for 10 minutes, and has plenty of memory. short-memory.test.ts has the other case. */
+/** A leader that keeps history for 10 minutes, and has plenty of memory. short-memory.long.test.ts has the other case. */
 class World {
   nowMs = 0;
   revision = 1;
