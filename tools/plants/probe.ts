@@ -18,9 +18,6 @@ if (missing.size > 0 && mode !== "scenarios")
 process.stdout.write(`${JSON.stringify(found)}\n`);
 
 async function search(tried: readonly number[]): Promise<{ seed: number; checker: string; violation: string } | null> {
-  // Keep the state at its first version. Otherwise each new version would change the run of every recorded seed.
-  const { STATE_VERSIONS } = await import("../../src/base/codec/formats.ts");
-  Object.assign(STATE_VERSIONS, { newest: STATE_VERSIONS.first });
   const simulate = [...PEERS, ...LIFETIMES].some((known) => known === plant)
     ? (await import("../../src/simulation/simulator/lifetime/simulation.ts")).simulateLifetime
     : (await import("../../src/simulation/simulator/simulation.ts")).simulateStore;

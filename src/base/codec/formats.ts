@@ -3,7 +3,7 @@
  * raises its state once all members understand a later version (rule 25a, rolling updates). Version 2 records the time
  * and the author of each write.
  *
- * The object is not frozen, because test/support/next-release and tools/plants/probe.ts change it.
+ * The object is not frozen, because test/support/next-release changes it.
  */
 export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 2 };
 
