@@ -37,7 +37,7 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
     film: { does: "records the README's film; needs Chromium and ffmpeg", steps: [PAGE, "node tools/record-page.ts"] },
     budgets: {
       does: "writes the budgets for syncs and messages",
-      steps: ["SYNOD_BUDGETS=write vitest run test/budgets/budgets"],
+      steps: ["SYNOD_BUDGETS=write vitest run test/budgets/budgets.long.test.ts"],
     },
   },
   site: {

@@ -128,7 +128,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_NO_UPGRADE: final(
     426,
-    "A proxy has dropped a header of this WebSocket request. Let the proxy pass the headers Upgrade, Connection and synod-protocol over HTTP/1.1, or let it forward plain TCP.",
+    "A proxy has dropped the Upgrade header of this WebSocket request, or another that it needs. Let the proxy pass the headers Upgrade, Connection and synod-protocol over HTTP/1.1, or let it forward plain TCP.",
   ),
   SYNOD_ERR_UNAUTHENTICATED: final(
     401,
