@@ -177,7 +177,7 @@ export const DURABILITY: readonly Plant[] = [
         by: "",
       },
     ],
-    test: "engine/member/forks/fork-guard.test.ts",
+    test: "engine/member/forks/fork-guard.long.test.ts",
   },
   {
     name: "snapshot-of-another-moment",
