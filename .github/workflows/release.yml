@@ -13,10 +13,12 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with: { persist-credentials: false }
+        # The tests of the update build the previous release from its commit.
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: ./.github/actions/setup
         with: { tools: buildah helm syft }
       - run: npm test
+      - run: npm run test:all -- --ci releases
       - run: sudo apt-get update && sudo apt-get install --yes qemu-user-static
       - run: npm run release -- --dry-run --arch amd64,arm64
         env:

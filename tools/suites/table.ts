@@ -52,13 +52,13 @@ export const CI_SUITES: readonly Suite[] = [
     "units",
     "{base/input,client/coordination,store,store/owners,store/member/watches}/*",
     "{backup/restore,controller/backup-jobs,controller/reconcile,engine/member/quota}/*",
-    "backup/{archiver/archiver,files/bucket-settings}.process",
+    "backup/{archiver/archiver,files/bucket-overwrites,files/bucket-settings}.process",
     "budgets/{budgets,downloads}",
     "cli/{apply,export,history,keys,kv,lock,lost-answers,targets,secure.process,child-command/run-while-held.process}",
     "client/{readiness-check,whole-results}",
     "console/{crowded,reads}",
     "controller/{controller,plan/lost-volumes,plan/member-states}",
-    "engine/member/{disk/repair,forks/copied-state,forks/state-hash-check,writes/log-time-announcer}",
+    "engine/member/{disk/repair,forks/copied-state,forks/fork-guard,forks/state-hash-check,writes/log-time-announcer}",
     "engine/{member/health/member-health,member/slow-cluster,storage/corruption,transport/transport}",
     "{etcd/peer-port/routes,local/testing/cluster.process,net/listener/openings.process,paxos/random}",
     "page/{missions,recording}",
@@ -68,7 +68,7 @@ export const CI_SUITES: readonly Suite[] = [
     "simulation/plants/patches",
     "store/member/{locks/lock-queue,short-memory}",
   ),
-  long("releases", "releases/{upgrade,state-version,locks,partitions}"),
+  long("releases", "releases/{fixtures.process,upgrade,state-version,locks,partitions}"),
   // `npm test` already kills and pauses real members, and `month` below changes the membership under load.
   long(
     "faults",
@@ -79,7 +79,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
-  long("package", "package/{job-queue,old-node}"),
+  long("package", "package/{bundle.process,job-queue,old-node}"),
   long("age", "age/restart"),
   // `page/page` occupies one of the two workers for as long as the other three files take together.
   long("page-archive", "page/{page,live}", "backup/lifetime", "kv/revert/revert"),
