@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patched } from "./patched.ts";
@@ -15,28 +15,25 @@ const ROOT = join(import.meta.dirname, "../..");
  * originals.
  */
 export function typeErrors(plants: readonly Plant[]): string[] {
-  const directory = mkdtempSync(join(tmpdir(), "synod-plants-"));
-  try {
-    for (const part of ["src", "tools/plants", "tsconfig.json", "package.json"])
-      cpSync(join(ROOT, part), join(directory, part), { recursive: true });
-    symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
-    const files = plants.flatMap((plant) => writePatched(directory, plant));
-    const config = {
-      extends: "./tsconfig.json",
-      files,
-      include: [],
-      compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
-    };
-    writeFileSync(join(directory, "tsconfig.plants.json"), JSON.stringify(config));
-    const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
-    const { stdout } = spawnSync(process.execPath, [compiler, "-p", "tsconfig.plants.json", "--pretty", "false"], {
-      cwd: directory,
-      encoding: "utf8",
-    });
-    return stdout.split("\n").filter((line) => line.includes(": error "));
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "synod-plants-"));
+  const directory = scratch.path;
+  for (const part of ["src", "tools/plants", "tsconfig.json", "package.json"])
+    cpSync(join(ROOT, part), join(directory, part), { recursive: true });
+  symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  const files = plants.flatMap((plant) => writePatched(directory, plant));
+  const config = {
+    extends: "./tsconfig.json",
+    files,
+    include: [],
+    compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
+  };
+  writeFileSync(join(directory, "tsconfig.plants.json"), JSON.stringify(config));
+  const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
+  const { stdout } = spawnSync(process.execPath, [compiler, "-p", "tsconfig.plants.json", "--pretty", "false"], {
+    cwd: directory,
+    encoding: "utf8",
+  });
+  return stdout.split("\n").filter((line) => line.includes(": error "));
 }
 
 function writePatched(directory: string, { name, patches }: Plant): string[] {

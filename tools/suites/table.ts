@@ -42,8 +42,8 @@ function crowded(name: string, ...patterns: string[]): Suite {
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
 const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 
-/** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
-const CONFORMANCE_SLICE = "^Test(KV(Get|Delete)|TxnSucc|LeaseGrantRevoke|Watch)$";
+/** etcd's own tests of transactions, leases and watches. Each tries several kinds of clusters. */
+const CONFORMANCE_SLICE = "^Test(TxnSucc|LeaseGrantRevoke|Watch)$";
 
 /** The second tier, which `.ci/run` runs. It should take about half an hour on two cores. */
 export const CI_SUITES: readonly Suite[] = [
@@ -79,10 +79,9 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),
-  long("package", "package/{bundle.process,job-queue,old-node}"),
+  long("package", "package/{bundle.process,old-node}"),
   long("age", "age/restart"),
-  // `page/page` occupies one of the two workers for as long as the other three files take together.
-  long("page-archive", "page/{page,live}", "backup/lifetime", "kv/revert/revert"),
+  long("page-archive", "page/live", "backup/lifetime", "kv/revert/revert"),
   long(
     "tools",
     "chart/{subchart,argo-cd,notes,kustomizations,demo}",
@@ -90,16 +89,15 @@ export const CI_SUITES: readonly Suite[] = [
     "tools/*",
     "docs/other-languages/use",
   ),
-  long("compose", "docker/compose"),
   {
     // These tests run one at a time. Each has ten seconds, and on a slow machine two clusters take that long to start.
     name: "conformance",
     command: [...CONFORMANCE, "common", "--only=synod", `--run=${CONFORMANCE_SLICE}`],
   },
   {
-    // `month` also upgrades, archives and restores, so the files `upgrade` and `backup` run only in the third tier.
+    // `month` also deletes pods, upgrades, archives and restores, so the files for those run only in the third tier.
     name: "kubernetes",
-    command: [...KUBERNETES, ...files("test/e2e/{install,gitops,chaos/command,month/month}.e2e.test.ts")],
+    command: [...KUBERNETES, ...files("test/e2e/{install,month/month}.e2e.test.ts")],
   },
 ];
 
